@@ -13,6 +13,7 @@ import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -120,7 +121,11 @@ abstract class Contracts {
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
     class Locks extends Alone
-            implements WaitQueueContract, LockNotesContract, LockListingContract, DirectoryQueueContract {
+            implements WaitQueueContract,
+                    LockNotesContract,
+                    LockListingContract,
+                    DirectoryQueueContract,
+                    ShortLivedProcessContract {
         @Override
         public LockBackend backend() {
             return own;

@@ -90,8 +90,8 @@ public record LockRecord(
     }
 
     /** Returns the record of a grant to a new holder, with unused tokens (D1, D2, D6). */
-    LockRecord grantedTo(AcquireCommand command, long millis) {
-        long above = Math.max(lastToken, command.tokenAbove());
+    LockRecord grantedTo(AcquireCommand command, long millis, long tokenFloor) {
+        long above = Math.max(Math.max(lastToken, tokenFloor), command.tokenAbove());
         if (above == Long.MAX_VALUE) {
             throw new LockBackendException(
                     command.name(),

@@ -21,6 +21,7 @@ import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.util.Loggers;
 
 /**
  * A lock backend for any store that can compare and set a record. The store needs no expiry, session or clock.
@@ -29,8 +30,10 @@ import reactor.core.scheduler.Scheduler;
  * its own monotonic clock. The holder counts from before its write and the waiter from after its read, so the holder's
  * lease ends first, regardless of wall clocks and pauses.
  *
- * <p>A dead holder therefore delays the next client by a whole lease time from that client's first read. A running
- * client frees its own expired locks, and keeps watching other held locks in the background.
+ * <p>A client that finds a held record asks the store for its {@link RecordStore#age age}, and counts that time too,
+ * less five seconds for differing clocks. If the store cannot tell, the client logs a warning, and a dead holder
+ * delays it by a whole lease time from its first read. A running client frees its own expired locks, and keeps watching
+ * other held locks in the background.
  *
  * <p>Thread-safe. Create one backend per client; several processes share the store. Closing the backend leaves the
  * store open. See {@code docs/stores/records.md} for limits and costs.
@@ -44,6 +47,7 @@ public final class RecordLockBackend implements LockBackend {
     private final Consistency consistency;
     private final LockDirectory directory;
     private final WatchedRecords watched = new WatchedRecords(this::free);
+    private final RecordAges ages;
 
     /**
      * The effect of a request on the current record.
@@ -52,6 +56,8 @@ public final class RecordLockBackend implements LockBackend {
      * @param answer the request's result, valid once the replacement is written
      */
     private record Change<T>(@Nullable LockRecord record, T answer) {}
+
+    private record Write(LockRecord expected, LockRecord next) {}
 
     /**
      * Creates a backend on the given store.
@@ -63,6 +69,7 @@ public final class RecordLockBackend implements LockBackend {
         this.store = Objects.requireNonNull(store, "store");
         this.consistency = Objects.requireNonNull(consistency, "consistency");
         this.directory = new RecordDirectory(store);
+        this.ages = new RecordAges(store, watched, Loggers.getLogger(RecordLockBackend.class));
     }
 
     @Override
@@ -70,14 +77,15 @@ public final class RecordLockBackend implements LockBackend {
         return change(command.name(), seen -> acquire(seen, command));
     }
 
-    private static Change<AttemptResult> acquire(WatchedRecord seen, AcquireCommand command) {
+    private Change<AttemptResult> acquire(WatchedRecord seen, AcquireCommand command) {
         long millis = millis(command.leaseTime());
         LockRecord record = seen.record();
         if (!record.isHeldBy(command.holder()) && !seen.isFree()) {
             return new Change<>(null, new AttemptResult.Busy(seen.remaining()));
         }
-        LockRecord granted =
-                record.isHeldBy(command.holder()) ? record.renewed(millis) : record.grantedTo(command, millis);
+        LockRecord granted = record.isHeldBy(command.holder())
+                ? record.renewed(millis)
+                : record.grantedTo(command, millis, store.tokenFloor());
         return new Change<>(granted, granted.grant());
     }
 
@@ -130,9 +138,9 @@ public final class RecordLockBackend implements LockBackend {
         });
     }
 
-    private <T> Mono<T> look(String name, @Nullable LockRecord replaced, Function<WatchedRecord, Change<T>> rule) {
+    private <T> Mono<T> look(String name, @Nullable Write refused, Function<WatchedRecord, Change<T>> rule) {
         return store.read(name).defaultIfEmpty(LockRecord.NONE).flatMap(record -> {
-            if (record.equals(replaced)) {
+            if (refused != null && record.equals(refused.expected) && !isBelowTheFloor(refused)) {
                 return Mono.error(new LockBackendException(
                         name, Kind.UNKNOWN, "the last change of the record is not committed yet; try again", null));
             }
@@ -143,10 +151,23 @@ public final class RecordLockBackend implements LockBackend {
     }
 
     private <T> Mono<T> apply(String name, LockRecord record, Function<WatchedRecord, Change<T>> rule) {
-        Change<T> change = rule.apply(watched.see(name, record));
+        WatchedRecord seen = watched.see(name, record);
+        Change<T> change = rule.apply(seen);
+        return change.answer instanceof AttemptResult.Busy && !seen.isDated()
+                ? ages.date(name, seen).flatMap(dated -> carryOut(name, record, rule.apply(dated), rule))
+                : carryOut(name, record, change, rule);
+    }
+
+    private <T> Mono<T> carryOut(
+            String name, LockRecord record, Change<T> change, Function<WatchedRecord, Change<T>> rule) {
         return change.record == null
                 ? Mono.just(change.answer)
                 : replace(name, record, change.record, change.answer, rule);
+    }
+
+    /** Returns whether the write was a new grant, whose token the store's floor has reached since. */
+    private boolean isBelowTheFloor(Write write) {
+        return write.next.token() > write.expected.lastToken() && write.next.token() <= store.tokenFloor();
     }
 
     private static boolean isMissing(LockRecord record) {
@@ -161,7 +182,7 @@ public final class RecordLockBackend implements LockBackend {
             String name, LockRecord expected, LockRecord next, T answer, Function<WatchedRecord, Change<T>> rule) {
         return write(name, expected, next).flatMap(written -> {
             if (!written) {
-                return look(name, expected, rule)
+                return look(name, new Write(expected, next), rule)
                         .onErrorMap(LockBackendException.class, e -> LockRecord.isFaultOfRecord(e) ? e : e.asUnknown());
             }
             watched.wrote(name, next);

@@ -53,6 +53,28 @@ public interface RecordStore {
      */
     Mono<Boolean> replace(String name, LockRecord expected, LockRecord record);
 
+    /**
+     * Tells how long ago a held record was written. The backend asks when an attempt finds a record that it has not
+     * seen appear. Without an answer, a process that tries once never takes an expired lock.
+     *
+     * @param name the lock name
+     * @param record the record that {@link #read} has just returned
+     * @return the age, which is {@link RecordAge#ZERO} if the record has changed. By default empty, which means that
+     *     the store cannot tell; the backend then logs a warning, as it does for an error
+     */
+    default Mono<RecordAge> age(String name, LockRecord record) {
+        return Mono.empty();
+    }
+
+    /**
+     * {@return a number that the token of each new grant exceeds; by default 0} A store whose records can return from a
+     * backup raises it with each reply, so that an old record repeats no token. {@link #replace} may return false for a
+     * grant whose token is too low by then. The method sends no request.
+     */
+    default long tokenFloor() {
+        return 0;
+    }
+
     /** {@return a pass over all records, or empty if the store can only look up names} The result never changes. */
     default Optional<RecordListing> listing() {
         return Optional.empty();

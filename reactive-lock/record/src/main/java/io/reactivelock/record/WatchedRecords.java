@@ -57,13 +57,17 @@ final class WatchedRecords {
 
     private WatchedRecord see(String name, LockRecord record, boolean own) {
         WatchedRecord now = WatchedRecord.seenNow(record, scheduler, own);
-        // a late reply must not end the watch of a newer record
-        WatchedRecord newest =
-                records.merge(name, now, (known, fresh) -> known.record().version() < record.version() ? fresh : known);
+        WatchedRecord newest = records.merge(name, now, WatchedRecord::followedBy);
         if (running.compareAndSet(false, true)) {
             scheduleRound();
         }
-        return newest.record().equals(record) ? newest : now;
+        return newest.record().equals(record) ? newest : now.after(newest);
+    }
+
+    /** Adds the store's age of a record to its watch. */
+    WatchedRecord date(String name, WatchedRecord seen, Duration age) {
+        records.computeIfPresent(name, (same, known) -> known.record().equals(seen.record()) ? known.aged(age) : known);
+        return seen.aged(age);
     }
 
     private void scheduleRound() {

@@ -8,7 +8,8 @@
  * }</pre>
  *
  * <p>A lease expires when a waiter has seen its record unchanged for a whole lease time, on the waiter's monotonic
- * clock. No server clock is read, and the clocks of clients are never compared.
+ * clock. A store that knows the {@link io.reactivelock.record.RecordAge age} of its records spares a new process that
+ * wait.
  */
 @NullMarked
 package io.reactivelock.record;

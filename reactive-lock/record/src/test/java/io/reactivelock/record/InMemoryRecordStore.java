@@ -17,6 +17,13 @@ final class InMemoryRecordStore implements RecordStore {
     final ConcurrentMap<String, LockRecord> records = new ConcurrentHashMap<>();
     /** Selects the names for which a read fails. */
     Predicate<String> refused = name -> false;
+    /** The answer for each record. */
+    Mono<RecordAge> age = Mono.empty();
+
+    @Override
+    public Mono<RecordAge> age(String name, LockRecord record) {
+        return age;
+    }
 
     @Override
     public Mono<LockRecord> read(String name) {

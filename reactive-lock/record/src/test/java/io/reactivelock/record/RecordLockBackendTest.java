@@ -215,7 +215,7 @@ class RecordLockBackendTest {
         get(backend.release(NAME, FIRST));
         LockRecord free = stored();
         assertThat(get(backend.release(NAME, SECOND))).isFalse();
-        LockRecord late = free.grantedTo(new AcquireCommand(NAME, SECOND, LEASE, 0, 1), LEASE.toMillis());
+        LockRecord late = free.grantedTo(new AcquireCommand(NAME, SECOND, LEASE, 0, 1), LEASE.toMillis(), 0);
         assertThat(get(store.replace(NAME, free, late))).isFalse();
 
         assertThat(get(backend.release("new", SECOND))).isFalse();

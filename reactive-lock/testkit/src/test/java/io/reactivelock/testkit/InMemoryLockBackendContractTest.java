@@ -13,7 +13,8 @@ class InMemoryLockBackendContractTest {
                     LossSignalsContract,
                     LockNotesContract,
                     LockListingContract,
-                    DirectoryQueueContract {
+                    DirectoryQueueContract,
+                    ShortLivedProcessContract {
         private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
         private final InMemoryLockBackend backend = InMemoryLockBackend.create(scheduler);
 

@@ -6,6 +6,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ContractTime;
 import io.reactivelock.testkit.LockListingContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.time.Duration;
@@ -25,7 +26,7 @@ import reactor.core.scheduler.Schedulers;
 @Tag("long")
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("delayed")
-class BlobContractTest implements LockListingContract {
+class BlobContractTest implements LockListingContract, ShortLivedProcessContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);
 

@@ -4,6 +4,7 @@ import io.reactivelock.record.RecordLockBackend;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.DelegatingLockBackend;
 import java.util.Objects;
+import reactor.core.scheduler.Schedulers;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /**
@@ -21,14 +22,15 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
  * table needs multi-Region strong consistency, or two Regions can each grant the lock. Use a fencing guard in any case,
  * because a holder can pause before it writes.
  *
- * <p>Waiters poll, and each poll is a billed read. A dead holder delays the next client by a whole lease time from that
- * client's first read; see {@link RecordLockBackend}.
+ * <p>Waiters poll, and each poll is a billed read. A client that finds a held lock reads it again to learn its age;
+ * see {@link RecordLockBackend}.
  *
  * <p>Thread-safe. The backend does not close the SDK's client. See {@code docs/stores/records.md}.
  */
 public final class DynamoLockBackend extends DelegatingLockBackend {
     private DynamoLockBackend(DynamoDbAsyncClient client, String table) {
-        super(new RecordLockBackend(new DynamoRecordStore(client, table), Consistency.LINEARIZABLE));
+        super(new RecordLockBackend(
+                new DynamoRecordStore(client, table, Schedulers.parallel()), Consistency.LINEARIZABLE));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.dynamodb;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockDirectoryContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.util.List;
@@ -19,7 +20,7 @@ import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
 @Tag("delayed")
-class DynamoContractTest implements ForeignEntryContract, LockDirectoryContract {
+class DynamoContractTest implements ForeignEntryContract, LockDirectoryContract, ShortLivedProcessContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
 

@@ -1,21 +1,28 @@
 package io.reactivelock.dynamodb;
 
+import static io.reactivelock.dynamodb.DynamoFixture.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.record.LockRecord;
+import io.reactivelock.record.RecordAge;
 import io.reactivelock.record.RecordStore;
 import io.reactivelock.record.RecordStoreContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import reactor.test.scheduler.VirtualTimeScheduler;
 import software.amazon.awssdk.core.interceptor.Context;
 import software.amazon.awssdk.core.interceptor.ExecutionAttributes;
 import software.amazon.awssdk.core.interceptor.ExecutionInterceptor;
+import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.GetItemRequest;
 
@@ -23,6 +30,13 @@ import software.amazon.awssdk.services.dynamodb.model.GetItemRequest;
 class DynamoRecordStoreTest implements RecordStoreContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
+
+    private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+    private final String name = DynamoFixture.holder().toString();
+    private final LockRecord held = new LockRecord(1, DynamoFixture.holder(), 1, 1, 30_000, null);
+
+    /** The date of each reply, or null for that of the server. */
+    private volatile @Nullable String date;
 
     private final List<GetItemRequest> reads = new CopyOnWriteArrayList<>();
     private final DynamoDbAsyncClient client = DynamoFixture.client(new ExecutionInterceptor() {
@@ -32,8 +46,16 @@ class DynamoRecordStoreTest implements RecordStoreContract {
                 reads.add(read);
             }
         }
+
+        @Override
+        public SdkHttpResponse modifyHttpResponse(Context.ModifyHttpResponse context, ExecutionAttributes attributes) {
+            SdkHttpResponse reply = context.httpResponse();
+            return date == null
+                    ? reply
+                    : reply.toBuilder().putHeader("Date", date).build();
+        }
     });
-    private final RecordStore store = new DynamoRecordStore(client, DynamoFixture.TABLE);
+    private final RecordStore store = new DynamoRecordStore(client, DynamoFixture.TABLE, time);
 
     @Override
     public RecordStore store() {
@@ -43,6 +65,38 @@ class DynamoRecordStoreTest implements RecordStoreContract {
     @AfterEach
     void close() {
         client.close();
+    }
+
+    @Test
+    @DisplayName("H20: an item's date is not before its write, even if the writer's monotonic clock has stood still")
+    void datesAnItemByTheServersClock() {
+        date = "Mon, 1 Jan 2001 10:00:00 GMT";
+        assertThat(get(store.read(name).hasElement())).isFalse();
+        date = "Mon, 1 Jan 2001 11:00:00 GMT";
+        assertThat(get(store.create(name, held))).isTrue();
+        date = "Mon, 1 Jan 2001 11:01:00 GMT";
+        assertThat(get(store.age(name, held))).isEqualTo(new RecordAge(Duration.ofSeconds(59), Duration.ZERO));
+
+        time.advanceTimeBy(Duration.ofSeconds(50));
+        LockRecord renewed = new LockRecord(2, held.holder(), 1, 1, 30_000, null);
+        assertThat(get(store.replace(name, held, renewed))).isTrue();
+        date = "Mon, 1 Jan 2001 11:02:00 GMT";
+        time.advanceTimeBy(Duration.ofSeconds(10));
+        assertThat(get(store.age(name, renewed)))
+                .isEqualTo(new RecordAge(Duration.ofSeconds(8), Duration.ofSeconds(10)));
+        assertThat(get(store.age(name, held))).isEqualTo(RecordAge.ZERO);
+    }
+
+    @Test
+    @DisplayName("H20: the first question dates an item that has no date, as that of an older client")
+    void datesAnUndatedItem() {
+        date = "unreadable";
+        assertThat(get(store.create(name, held))).isTrue();
+
+        date = "Mon, 1 Jan 2001 10:00:00 GMT";
+        assertThat(get(store.age(name, held).hasElement())).isFalse();
+        date = "Mon, 1 Jan 2001 10:01:00 GMT";
+        assertThat(get(store.age(name, held))).isEqualTo(new RecordAge(Duration.ofSeconds(59), Duration.ZERO));
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import io.reactivelock.testservers.EtcdExtension;
 import java.time.Duration;
@@ -33,7 +34,8 @@ class EtcdContractTest
                 LockNotesContract,
                 ForeignEntryContract,
                 DirectoryQueueContract,
-                LockListingContract {
+                LockListingContract,
+                ShortLivedProcessContract {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();
 

@@ -22,7 +22,8 @@ import java.util.Objects;
  * <p><b>A plain rolling restart stops all locks.</b> Without CP persistence, promote each restarted member to a CP
  * member before the next restart; see {@code docs/stores/records.md}. Requests time out after 5 s.
  *
- * <p>Waiters poll. A dead holder delays the next client by a whole lease time; see {@link RecordLockBackend}. Each lock
+ * <p>Waiters poll. Hazelcast dates no write, so a dead holder delays the next client by a whole lease time from that
+ * client's first read, which logs a warning; see {@link RecordLockBackend}. Each lock
  * name occupies memory on every CP member forever.
  *
  * <p>Thread-safe. The backend does not shut down the Hazelcast instance.

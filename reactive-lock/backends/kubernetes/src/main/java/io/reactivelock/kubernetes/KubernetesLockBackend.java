@@ -1,5 +1,6 @@
 package io.reactivelock.kubernetes;
 
+import io.reactivelock.Holder;
 import io.reactivelock.record.RecordLockBackend;
 import io.reactivelock.shared.internal.Checks;
 import io.reactivelock.shared.internal.Texts;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -34,9 +36,9 @@ import reactor.core.scheduler.Schedulers;
  *
  * <p>The backend suits elections and jobs. Each grant and renewal is a write to the cluster's etcd, so choose another
  * store for a lock per order. A failover grants no lock twice ({@link Consistency#LINEARIZABLE}), and tokens keep
- * rising after a Lease is deleted. Use a fencing guard anyway, because a holder can pause before it writes.
+ * rising after a Lease is deleted or restored. Use a fencing guard anyway, because a holder can pause before it writes.
  *
- * <p>Waiters poll. A dead holder delays the next client by a whole lease time from that client's first read; see
+ * <p>Waiters poll. A client that finds a held lock takes its age from the dates of the API server; see
  * {@link RecordLockBackend}. A lock whose name is valid for a Lease shares that Lease with the electors of client-go.
  *
  * <p>Thread-safe. See {@code docs/stores/kubernetes.md} for the Role and the limits.
@@ -45,12 +47,16 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
     private final LeaseApi api;
     private final LeaseStore store;
     private final LockNotes notes;
+    private final RenewalQueue renewals;
 
     private KubernetesLockBackend(LeaseApi api, LeaseStore store) {
         super(new RecordLockBackend(store, Consistency.LINEARIZABLE));
         this.api = api;
         this.store = store;
         this.notes = store.new Notes();
+        this.renewals = new RenewalQueue(
+                renewal -> backend().renew(List.of(renewal)).singleOrEmpty().contextWrite(LeaseApi.RENEWAL),
+                Schedulers.parallel());
     }
 
     /**
@@ -72,7 +78,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
     /** Limits the tokens of a grant, so that they stay below those that follow a deletion of the Lease. */
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        int tokens = Math.min(command.tokens(), LeaseObject.TOKENS_PER_VERSION - 1);
+        int tokens = Math.min(command.tokens(), store.tokensPerGrant());
         return super.tryAcquire(new AcquireCommand(
                 command.name(),
                 command.holder(),
@@ -83,8 +89,17 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
     }
 
     @Override
-    public Flux<RenewalResult> renew(List<Renewal> renewals) {
-        return super.renew(renewals).contextWrite(LeaseApi.RENEWAL);
+    public Flux<RenewalResult> renew(List<Renewal> due) {
+        return Flux.fromIterable(due)
+                .flatMapDelayError(renewals::renew, Math.max(1, due.size()), 1)
+                // several failures come as one exception of Reactor's
+                .onErrorMap(e -> Exceptions.unwrapMultiple(e).get(0));
+    }
+
+    /** Also drops the holder's waiting renewal. A client releases a lease that it has lost, too. */
+    @Override
+    public Mono<Boolean> release(String name, Holder holder) {
+        return super.release(name, holder).doFirst(() -> renewals.drop(name, holder));
     }
 
     @Override
@@ -92,7 +107,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
         return Optional.of(notes);
     }
 
-    /** Deletes free Leases that a client has created. Needs the verbs {@code list} and {@code delete}. */
+    /** Deletes free or long expired Leases of clients. Needs the verbs {@code list} and {@code delete}. */
     @Override
     public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
         return store.deleteUnused(prefix, unused);
@@ -117,7 +132,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
 
     @Override
     public Mono<Void> close() {
-        return super.close().then(Mono.fromRunnable(api::close));
+        return super.close().then(store.close()).then(Mono.fromRunnable(api::close));
     }
 
     /**

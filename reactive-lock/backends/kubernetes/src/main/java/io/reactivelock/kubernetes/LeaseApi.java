@@ -18,9 +18,13 @@ import java.time.format.DateTimeFormatter;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /** The requests for the Leases of one namespace. A call completes empty if its Lease is missing or has changed. */
@@ -34,14 +38,20 @@ final class LeaseApi {
     static final int TRIES_WHEN_THROTTLED = 4;
 
     private static final String GROUP = "/apis/coordination.k8s.io/v1";
+    private static final int FORBIDDEN = 403;
     private static final int TOO_MANY_REQUESTS = 429;
     private static final long LONGEST_PAUSE_SECONDS = 60;
+    private static final String THROTTLED = "the API server throttles this client"
+            + "; hold fewer locks, or apply the FlowSchema of docs/stores/kubernetes.md";
 
+    private final Logger log = Loggers.getLogger(KubernetesLockBackend.class);
     private final Connections connections;
     private final String namespace;
     private final String leases;
     private final Lane ordinary;
     private final Lane renewals;
+    private final Scheduler timer;
+    private final AtomicLong nextWarning;
 
     /** @param next the cursor of the next page, or null after the last */
     record Page(List<LeaseObject> leases, @Nullable String next) {}
@@ -80,6 +90,8 @@ final class LeaseApi {
         leases = GROUP + "/namespaces/" + namespace + "/leases";
         ordinary = new Lane(REQUESTS_AT_A_TIME, timer);
         renewals = new Lane(RENEWALS_AT_A_TIME, timer);
+        this.timer = timer;
+        nextWarning = new AtomicLong(timer.now(TimeUnit.NANOSECONDS));
     }
 
     /** Asks for the description of the API, which every account may read. */
@@ -124,10 +136,13 @@ final class LeaseApi {
 
     private Mono<Reply> send(String name, Verb verb, String path, @Nullable JsonObject body) {
         String text = body == null ? null : JsonWriter.string(body);
+        Mono<HttpResponse<String>> request = connections.exchange(name, verb.method, path, text);
+        Mono<HttpResponse<String>> confirmed = request.flatMap(response -> response.statusCode() == FORBIDDEN
+                ? requireStarted(name, verb, response).then(request)
+                : Mono.just(response));
         return Mono.deferContextual(context -> {
                     Lane lane = context.hasKey(Lane.class) ? renewals : ordinary;
-                    return lane.run(
-                            connections.exchange(name, verb.method, path, text).doOnNext(it -> pause(lane, it)));
+                    return lane.run(confirmed.doOnNext(it -> pause(lane, it)));
                 })
                 // A throttled request has not run, and its repeat waits for the end of the pause.
                 .repeat(TRIES_WHEN_THROTTLED - 1)
@@ -138,6 +153,23 @@ final class LeaseApi {
                 .onErrorStop(); // G11
     }
 
+    /**
+     * A starting server forbids everything until it has loaded its roles. A refusal therefore counts only if it is
+     * repeated after the server has said that it is ready. A proxy that hides this path leaves only the repeat. (H22)
+     */
+    private Mono<Void> requireStarted(String name, Verb verb, HttpResponse<String> refusal) {
+        return connections
+                .exchange(name, "GET", "/readyz", null)
+                .map(HttpResponse::statusCode)
+                .filter(status -> status == FORBIDDEN || status == TOO_MANY_REQUESTS || status >= 500)
+                .flatMap(status -> Mono.error(new LockBackendException(
+                        name,
+                        Kind.TRANSIENT,
+                        describe(verb, refusal) + "; the API server may still be starting, because /readyz has status "
+                                + status,
+                        null)));
+    }
+
     /** A refused renewal also pauses the other requests, which leaves the server's capacity to renewals. */
     private void pause(Lane lane, HttpResponse<String> response) {
         response.headers()
@@ -146,25 +178,55 @@ final class LeaseApi {
                 .or(() -> response.statusCode() == TOO_MANY_REQUESTS ? Optional.of("1") : Optional.empty())
                 .map(seconds -> Duration.ofSeconds(Math.min(Long.parseLong(seconds), LONGEST_PAUSE_SECONDS)))
                 .ifPresent(time -> List.of(lane, ordinary).forEach(paused -> paused.pause(time)));
+        if (response.statusCode() == TOO_MANY_REQUESTS) {
+            warnOfThrottling();
+        }
+    }
+
+    /** A call that waits for the end of a pause fails as a silence or a lost lease, which would not name the cause. */
+    private void warnOfThrottling() {
+        long now = timer.now(TimeUnit.NANOSECONDS);
+        long due = nextWarning.get();
+        if (now - due >= 0 && nextWarning.compareAndSet(due, now + TimeUnit.MINUTES.toNanos(1))) {
+            log.warn("Locks in the namespace " + namespace + " are delayed, and can be lost: " + THROTTLED);
+        }
     }
 
     private Reply reply(String name, Verb verb, HttpResponse<String> response) {
         int status = response.statusCode();
-        String problem = response.body().strip();
-        try {
-            JsonObject body = JsonParser.object().from(response.body());
-            if (status / 100 == 2) {
-                String date = response.headers().firstValue("Date").orElse("");
-                return new Reply(body, DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from));
-            }
-            problem = body.getString("message", problem);
-        } catch (JsonParserException | DateTimeException e) {
-            problem = "not a reply of an API server: " + Texts.quoted(problem);
+        if (status / 100 != 2) {
+            throw new LockBackendException(name, kind(verb, status), describe(verb, response), null);
         }
-        String call = "cannot " + verb.word + " leases in the namespace " + namespace;
-        String advice = status == 403 ? "; docs/stores/kubernetes.md lists the rights that the account needs" : "";
-        throw new LockBackendException(
-                name, kind(verb, status), call + ": status " + status + ": " + problem + advice, null);
+        try {
+            String date = response.headers().firstValue("Date").orElse("");
+            return new Reply(
+                    JsonParser.object().from(response.body()),
+                    DateTimeFormatter.RFC_1123_DATE_TIME.parse(date, Instant::from));
+        } catch (JsonParserException | DateTimeException e) {
+            throw new LockBackendException(name, kind(verb, status), describe(verb, response), null);
+        }
+    }
+
+    private String describe(Verb verb, HttpResponse<String> response) {
+        String advice = switch (response.statusCode()) {
+            case FORBIDDEN -> "; docs/stores/kubernetes.md lists the rights that the account needs";
+            case TOO_MANY_REQUESTS -> "; " + THROTTLED;
+            default -> "";
+        };
+        return "cannot " + verb.word + " leases in the namespace " + namespace + ": status " + response.statusCode()
+                + ": " + problem(response) + advice;
+    }
+
+    private static String problem(HttpResponse<String> response) {
+        String text = response.body().strip();
+        String foreign = "not a reply of an API server: " + Texts.quoted(text);
+        try {
+            return response.statusCode() / 100 == 2
+                    ? foreign
+                    : JsonParser.object().from(text).getString("message", text);
+        } catch (JsonParserException e) {
+            return foreign;
+        }
     }
 
     private static Kind kind(Verb verb, int status) {

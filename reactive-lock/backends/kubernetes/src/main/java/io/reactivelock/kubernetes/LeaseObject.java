@@ -6,6 +6,8 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.record.LockRecord;
+import io.reactivelock.record.RecordAge;
+import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LockNote;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,14 +24,11 @@ import org.jspecify.annotations.Nullable;
  * repeats the record for client-go and kubectl. A spec that contradicts the record stems from another program, and
  * reads as that program's grant. Changes are copies, which keep every field of other programs.
  *
- * @param date the server's time at the reply, in whole seconds; it dates notes and unused Leases, but never a lock
+ * @param date the server's time at the reply, in whole seconds
  */
 record LeaseObject(JsonObject json, Instant date) {
-    /**
-     * Each write raises the resourceVersion, and takes fewer tokens than this. The version times this number is
-     * therefore above all tokens so far, also above those of a deleted Lease.
-     */
-    static final int TOKENS_PER_VERSION = 1 << 20;
+    /** How long a Lease stays after its last use, or after its lease has expired; as long as a client keeps it. */
+    static final Duration RETENTION = Duration.ofHours(1);
 
     private static final String NAME = "reactivelock.io/name";
     private static final String RECORD = "reactivelock.io/record";
@@ -78,7 +77,7 @@ record LeaseObject(JsonObject json, Instant date) {
         }
     }
 
-    /** @param now only fills the dates that other programs show and compare */
+    /** @param now this machine's time of day, for the dates of the spec */
     JsonObject withRecord(String name, LockRecord next, String instance, Instant now) {
         JsonObject spec = new JsonObject(spec());
         String time = MICROSECONDS.format(now);
@@ -123,13 +122,13 @@ record LeaseObject(JsonObject json, Instant date) {
         return annotated(name, NOTE, note.token() + " " + note.since() + " " + date.plus(kept) + " " + note.text());
     }
 
-    /** Returns whether a client has created this Lease, and its deletion loses no holder, note or token. */
-    boolean isUnusedFor(Duration unused) {
+    /** Returns whether a client has created this Lease, and its deletion loses no live holder, note or token. */
+    boolean isUnusedFor(Duration unused, Instant now) {
         try {
             LockRecord record = record("");
             return MANAGER.equals(child(metadata(), "labels").getString(MANAGED_BY))
                     && !date.isBefore(lastWrite().plus(unused))
-                    && record.holder() == null
+                    && (record.holder() == null || isAbandoned(record, now))
                     && record.lastToken() <= tokenFloor()
                     && note().isEmpty();
         } catch (LockBackendException malformed) {
@@ -137,19 +136,46 @@ record LeaseObject(JsonObject json, Instant date) {
         }
     }
 
+    private boolean isAbandoned(LockRecord record, Instant now) {
+        // The tenth far exceeds the margin for a holder's slow clock.
+        Duration longest = RETENTION.plusMillis(record.leaseMillis()).plusMillis(record.leaseMillis() / 10);
+        return age(now).filter(age ->
+                        age.byServer().compareTo(longest) > 0 && age.byClients().compareTo(longest) > 0)
+                .isPresent();
+    }
+
+    /**
+     * Returns the age of the last write, or empty if the server or the writer has not dated it.
+     *
+     * @param now this machine's time of day
+     */
+    Optional<RecordAge> age(Instant now) {
+        return lastDatedWrite()
+                .flatMap(second -> Optional.ofNullable(spec().getString("renewTime"))
+                        .map(renewed -> new RecordAge(
+                                Duration.between(second.plusSeconds(1), date),
+                                Duration.between(Instant.parse(renewed), now))));
+    }
+
     /** Returns the conditions under which the server has exactly this state of the Lease. */
     JsonObject preconditions() {
         return new JsonObject(Map.of("uid", metadata().getString("uid"), "resourceVersion", Long.toString(version())));
     }
 
-    /** The server dates the last write of each program. Those dates are absent for a Lease that was created bare. */
     private Instant lastWrite() {
+        return lastDatedWrite().orElseGet(() -> Instant.parse(metadata().getString("creationTimestamp")));
+    }
+
+    /**
+     * The server dates the last write of each program, in whole seconds. Those dates are absent for a Lease that was
+     * created bare, or whose managedFields were cleared.
+     */
+    private Optional<Instant> lastDatedWrite() {
         return metadata().getArray("managedFields", new JsonArray()).stream()
                 .map(entry -> ((JsonObject) entry).getString("time"))
                 .filter(Objects::nonNull)
                 .map(Instant::parse)
-                .max(Comparator.naturalOrder())
-                .orElseGet(() -> Instant.parse(metadata().getString("creationTimestamp")));
+                .max(Comparator.naturalOrder());
     }
 
     private JsonObject annotated(String name, String key, String value) {
@@ -163,12 +189,22 @@ record LeaseObject(JsonObject json, Instant date) {
         return lease;
     }
 
-    private long version() {
-        return Long.parseLong(metadata().getString("resourceVersion"));
+    long version() {
+        String text = metadata().getString("resourceVersion", "");
+        try {
+            return Long.parseLong(text);
+        } catch (NumberFormatException e) {
+            throw new LockBackendException(
+                    lockName().orElse(""),
+                    Kind.PERMANENT,
+                    "fencing tokens need a resourceVersion that is a number below 2^63, but it was "
+                            + Texts.quoted(text) + "; choose another store",
+                    e);
+        }
     }
 
     private long tokenFloor() {
-        return Math.multiplyExact(version(), TOKENS_PER_VERSION);
+        return VersionTokens.floorOf(version());
     }
 
     private String identity() {

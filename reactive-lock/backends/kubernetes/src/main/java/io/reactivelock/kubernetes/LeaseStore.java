@@ -4,6 +4,7 @@ import com.grack.nanojson.JsonObject;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.record.LockRecord;
+import io.reactivelock.record.RecordAge;
 import io.reactivelock.record.RecordListing;
 import io.reactivelock.record.RecordStore;
 import io.reactivelock.spi.LockNote;
@@ -32,6 +33,8 @@ final class LeaseStore implements RecordStore {
 
     private final LeaseApi api;
     private final String instance;
+    private final VersionTokens tokens = new VersionTokens();
+    private final FirstSweep firstSweep = new FirstSweep(Mono.defer(() -> deleteUnused("", LeaseObject.RETENTION)));
     private volatile Scheduler clock = Schedulers.parallel();
 
     /** The last known state of recent Leases. It saves the read before a write, and may be out of date. */
@@ -47,7 +50,7 @@ final class LeaseStore implements RecordStore {
         this.instance = instance;
     }
 
-    /** Sets the source of the dates that people and other programs see. No decision reads them. */
+    /** Sets the source of the dates in the spec. They can only contradict the server's, and so lengthen a wait. */
     void dateBy(Scheduler clientsScheduler) {
         clock = clientsScheduler;
     }
@@ -59,6 +62,26 @@ final class LeaseStore implements RecordStore {
     @Override
     public Mono<LockRecord> read(String name) {
         return get(name).map(lease -> lease.record(name)).onErrorStop(); // G11
+    }
+
+    /** Sends no request: the reply with this record has the dates. */
+    @Override
+    public Mono<RecordAge> age(String name, LockRecord record) {
+        return Mono.fromSupplier(() -> recent.get(name))
+                .switchIfEmpty(get(name))
+                .flatMap(lease -> Mono.justOrEmpty(
+                        lease.usableRecord().equals(Optional.of(record))
+                                ? lease.age(date())
+                                : Optional.of(RecordAge.ZERO)));
+    }
+
+    @Override
+    public long tokenFloor() {
+        return tokens.floor();
+    }
+
+    int tokensPerGrant() {
+        return tokens.perGrant();
     }
 
     /** The first token derives from the resourceVersion, which only a stored Lease has. */
@@ -77,10 +100,16 @@ final class LeaseStore implements RecordStore {
     public Mono<Boolean> replace(String name, LockRecord expected, LockRecord next) {
         Function<LeaseObject, Optional<JsonObject>> rule = lease -> lease.usableRecord()
                 .filter(expected::equals)
+                .filter(same -> !repeatsTokens(lease, expected, next))
                 .map(same -> lease.withRecord(name, next, instance, date()));
         Mono<LeaseObject> known = Mono.fromSupplier(() -> recent.get(name))
                 .filter(lease -> lease.usableRecord().equals(Optional.of(expected)));
         return change(name, known.switchIfEmpty(get(name)), rule, TRIES);
+    }
+
+    /** A Lease from a backup can have the expected record again, although later grants have come in between. */
+    private static boolean repeatsTokens(LeaseObject lease, LockRecord expected, LockRecord next) {
+        return next.token() > expected.lastToken() && next.token() <= VersionTokens.floorOf(lease.version());
     }
 
     /** Writes what the rule makes of the Lease. Returns false if the rule refuses, or the Lease is missing. */
@@ -109,13 +138,21 @@ final class LeaseStore implements RecordStore {
 
     private Mono<LeaseObject> createBlank(String name) {
         return remembered(name, api.create(name, LeaseObject.blank(name).json()))
+                .doOnNext(created -> firstSweep.startOnce())
                 .switchIfEmpty(get(name))
                 .switchIfEmpty(Mono.error(() -> new LockBackendException(
                         name, Kind.TRANSIENT, "the Lease was deleted just now; repeat the call", null)));
     }
 
     private Mono<LeaseObject> remembered(String name, Mono<LeaseObject> request) {
-        return request.doOnNext(lease -> recent.put(name, lease));
+        return request.doOnNext(lease -> {
+            tokens.see(lease.version());
+            recent.put(name, lease);
+        });
+    }
+
+    Mono<Void> close() {
+        return firstSweep.end();
     }
 
     @Override
@@ -142,7 +179,7 @@ final class LeaseStore implements RecordStore {
                 .concatMapIterable(LeaseApi.Page::leases, 1)
                 .filter(lease ->
                         lease.lockName().filter(name -> name.startsWith(prefix)).isPresent())
-                .filter(lease -> lease.isUnusedFor(unused))
+                .filter(lease -> lease.isUnusedFor(unused, date()))
                 .take(DELETIONS_PER_STEP)
                 .concatMap(lease -> api.delete(lease.lockName().orElseThrow(), lease.preconditions())
                         .thenReturn(lease))

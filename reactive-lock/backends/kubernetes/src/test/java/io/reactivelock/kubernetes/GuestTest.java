@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.grack.nanojson.JsonObject;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.LockBackend;
@@ -22,6 +23,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
@@ -34,13 +36,18 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
 
 /** The conduct towards a server in trouble, which a scripted server plays: the test answers each request. */
+@ChangesJvm("Reactor's loggers")
 class GuestTest {
+    private final TestLogger log = new TestLogger();
     private final BlockingQueue<HttpExchange> requests = new LinkedBlockingQueue<>();
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final HttpServer server;
@@ -48,6 +55,7 @@ class GuestTest {
     private final LeaseApi api;
 
     GuestTest() throws IOException {
+        Loggers.useCustomLoggers(name -> log);
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", requests::add);
         server.start();
@@ -87,15 +95,62 @@ class GuestTest {
         }
 
         AccessTest.assertFails(write, Kind.TRANSIENT, "status 429");
+        AccessTest.assertFails(write, Kind.TRANSIENT, "the API server throttles this client");
+        assertThat(log.getErrContent()).containsOnlyOnce("can be lost: the API server throttles this client");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {403, 500})
+    @DisplayName("H22: the refusal of a server that is not ready is transient")
+    void reportsTheRefusalOfAStartingServerAsTransient(int readiness) throws Exception {
+        Mono<LeaseObject> write = started(api.update("billing", new JsonObject()));
+        reply(next("billing"), 403, null, "{}");
+        reply(nextAt("/readyz"), readiness, null, "not ready");
+
+        AccessTest.assertFails(write, Kind.TRANSIENT, "may still be starting");
+    }
+
+    @Test
+    @DisplayName("H22: a refused request is repeated, because the server may have become ready since")
+    void repeatsARefusedRequestOnAReadyServer() throws Exception {
+        Mono<Boolean> read = started(api.get("billing").hasElement());
+        reply(next("billing"), 403, null, "{}");
+        reply(nextAt("/readyz"), 200, null, "ok");
+        reply(next("billing"), 404, null, "{}");
+
+        assertThat(get(read)).isFalse();
+    }
+
+    @Test
+    @DisplayName("H21: the release of a lease, which also follows its loss, drops its waiting renewal")
+    void sendsNoRenewalOfAnEndedLease() throws Exception {
+        LockBackend backend = backend();
+        Holder holder = newHolder();
+        List<Mono<?>> running = new ArrayList<>();
+        List<HttpExchange> reads = new ArrayList<>();
+        for (int i = 0; i < LeaseApi.RENEWALS_AT_A_TIME; i++) {
+            running.add(started(backend.renew(List.of(new Renewal("held", newHolder(), LEASE)))
+                    .single()));
+            reads.add(next("held"));
+        }
+        Mono<Boolean> isAnswered = started(
+                backend.renew(List.of(new Renewal("lost", holder, LEASE))).hasElements());
+
+        Mono<Boolean> release = started(backend.release("lost", holder));
+        reply(next("lost"), 422, null, "{}");
+        AccessTest.assertFails(release, Kind.PERMANENT, "status 422");
+        for (HttpExchange read : reads) {
+            reply(read, 404, null, "{}");
+        }
+
+        assertThat(get(Mono.when(running).then(isAnswered))).isFalse();
+        assertThat(requests).isEmpty();
+        backend.close().block(PATIENCE);
     }
 
     @Test
     void limitsItsRequestsAndKeepsRenewalsAhead() throws Exception {
-        LockBackend backend = KubernetesLockBackend.builder()
-                .url(url)
-                .namespace("shop")
-                .replyTimeout(PATIENCE)
-                .build();
+        LockBackend backend = backend();
         List<Disposable> burst = IntStream.range(0, 100)
                 .mapToObj(i -> attempt(backend, "burst", newHolder()).subscribe())
                 .toList();
@@ -158,13 +213,25 @@ class GuestTest {
         connections.close();
     }
 
+    private LockBackend backend() {
+        return KubernetesLockBackend.builder()
+                .url(url)
+                .namespace("shop")
+                .replyTimeout(PATIENCE)
+                .build();
+    }
+
     private static <T> Mono<T> started(Mono<T> call) {
         return Mono.fromFuture(call.toFuture());
     }
 
     private HttpExchange next(String lease) throws InterruptedException {
+        return nextAt("/namespaces/shop/leases/" + lease);
+    }
+
+    private HttpExchange nextAt(String path) throws InterruptedException {
         HttpExchange request = Objects.requireNonNull(requests.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS));
-        assertThat(request.getRequestURI().getPath()).endsWith("/namespaces/shop/leases/" + lease);
+        assertThat(request.getRequestURI().getPath()).endsWith(path);
         return request;
     }
 

@@ -4,6 +4,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testservers.KubernetesExtension;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -19,7 +20,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @ExtendWith(KubernetesExtension.class)
 @Tag("full")
 @Tag("delayed")
-class KubernetesContractTest implements ForeignEntryContract, LockNotesContract, LockListingContract {
+class KubernetesContractTest
+        implements ForeignEntryContract, LockNotesContract, LockListingContract, ShortLivedProcessContract {
     private static TestNamespace namespace;
     private static LockBackend backend;
 

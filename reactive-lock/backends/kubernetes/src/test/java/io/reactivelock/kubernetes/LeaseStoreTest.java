@@ -9,7 +9,9 @@ import static io.reactivelock.kubernetes.TestNamespace.granted;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.grack.nanojson.JsonArray;
 import com.grack.nanojson.JsonObject;
+import com.grack.nanojson.JsonWriter;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
@@ -25,12 +27,16 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.KubernetesExtension;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -70,6 +76,92 @@ class LeaseStoreTest implements RecordStoreContract {
             assertThat(grant.token()).isGreaterThan(last);
             last = grant.token() + grant.tokens() - 1;
             namespace.delete(NAME);
+        }
+    }
+
+    @ParameterizedTest(name = "deleted first: {0}")
+    @ValueSource(booleans = {true, false})
+    @DisplayName("D1: a Lease from a backup repeats no token, also for a client that still remembers its record")
+    void raisesTokensAfterARestore(boolean isDeleted) {
+        backend.start(VirtualTimeScheduler.create());
+        granted(backend, NAME, holder);
+        get(backend.release(NAME, holder));
+        JsonObject backup = TestNamespace.json(namespace.send("GET", NAME, ""));
+        LockBackend other = namespace.backend();
+        long later = granted(other, NAME, newHolder());
+
+        if (isDeleted) {
+            namespace.delete(NAME);
+            backup.getObject("metadata").keySet().retainAll(Set.of("name", "labels", "annotations"));
+            namespace.create(namespace.leases(), JsonWriter.string(backup));
+        } else {
+            backup.getObject("metadata").keySet().retainAll(Set.of("annotations"));
+            assertThat(namespace.send("PATCH", NAME, JsonWriter.string(backup)).statusCode())
+                    .isEqualTo(200);
+        }
+
+        assertThat(granted(backend, NAME, newHolder())).isGreaterThan(later);
+    }
+
+    @Test
+    @DisplayName("H20: a first attempt takes a held Lease only if the dates of the server and the holder are both old")
+    void takesALeaseByItsDates() {
+        LockBackend creator = namespace.backend();
+        granted(creator, NAME, holder);
+        creator.close().block(PATIENCE); // ends its sweep, which would delete a Lease of this age
+        backdate(NAME);
+        assertThat(get(attempt(namespace.backend(), NAME, newHolder()))).isInstanceOf(AttemptResult.Busy.class);
+        renew();
+        backdateForClients(NAME);
+        assertThat(get(attempt(namespace.backend(), NAME, newHolder()))).isInstanceOf(AttemptResult.Busy.class);
+
+        backdate(NAME);
+        granted(namespace.backend(), NAME, newHolder());
+
+        namespace.send("PATCH", NAME, "{\"metadata\": {\"managedFields\": [{}]}}");
+        assertThat(get(api.get(NAME)).age(Instant.EPOCH))
+                .as("without managedFields")
+                .isEmpty();
+    }
+
+    @Test
+    @DisplayName("D11: a short-lived process deletes the old Leases of earlier ones, also those that were not released")
+    void sweepsInAShortLivedProcess() {
+        granted(backend, "released", holder);
+        get(backend.release("released", holder));
+        granted(backend, "expired", holder);
+        granted(backend, "held", holder);
+        backend.close().block(PATIENCE);
+        backdate("released");
+        backdateForClients("expired");
+        backdate("expired");
+        backdate("held");
+
+        granted(namespace.backend(), NAME, holder);
+
+        await(() -> namespace.leaseNames().size() == 2);
+        assertThat(namespace.leaseNames()).containsExactlyInAnyOrder("held", NAME);
+    }
+
+    private void backdateForClients(String name) {
+        assertThat(namespace
+                        .send("PATCH", name, "{\"spec\": {\"renewTime\": \"2001-01-01T00:00:00.000000Z\"}}")
+                        .statusCode())
+                .isEqualTo(200);
+    }
+
+    /** Moves the server's dates of all writes into the distant past. */
+    private void backdate(String name) {
+        JsonArray entries = TestNamespace.json(namespace.send("GET", name, ""))
+                .getObject("metadata")
+                .getArray("managedFields");
+        // The server ignores a write that changes only dates.
+        entries.forEach(entry -> ((JsonObject) entry).put("time", "2001-01-01T00:00:00Z"));
+        String own = entries.getObject(0).getString("manager");
+        for (String manager : List.of("renamed", own)) {
+            entries.getObject(0).put("manager", manager);
+            String patch = "{\"metadata\": {\"managedFields\": " + JsonWriter.string(entries) + "}}";
+            assertThat(namespace.send("PATCH", name, patch).body()).contains("2001-01-01");
         }
     }
 

@@ -27,7 +27,7 @@ import reactor.core.publisher.Mono;
  * therefore grants no lock twice ({@link Consistency#LINEARIZABLE}). Use a fencing guard anyway, because a holder can
  * pause before it writes.
  *
- * <p>Waiters poll. A dead holder delays the next client by a whole lease time from that client's first read; see
+ * <p>Waiters poll. A client that finds a held lock asks the server how long ago it was renewed; see
  * {@link RecordLockBackend}. Never delete the documents of free locks: they keep the fencing tokens rising.
  *
  * <p>Thread-safe. The backend closes only a MongoDB client that it opened. See {@code docs/stores/records.md} for

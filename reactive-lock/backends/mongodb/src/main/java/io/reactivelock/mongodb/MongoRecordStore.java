@@ -8,15 +8,21 @@ import com.mongodb.WriteConcern;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.reactivelock.Holder;
 import io.reactivelock.record.LockRecord;
+import io.reactivelock.record.RecordAge;
 import io.reactivelock.record.RecordListing;
 import io.reactivelock.record.RecordStore;
 import io.reactivelock.spi.WriteAccess;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.bson.BsonTimestamp;
 import org.bson.Document;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Stores one document per lock. Reads and writes use the majority concern, regardless of the client (B1, D3). */
 final class MongoRecordStore implements RecordStore {
@@ -26,6 +32,12 @@ final class MongoRecordStore implements RecordStore {
     private static final WriteConcern JOURNALED_MAJORITY = WriteConcern.MAJORITY
             .withWTimeout(SERVER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .withJournal(true);
+
+    /** The server replaces an empty timestamp with its time. An older client's write removes the field. */
+    private static final String WRITTEN_AT = "writtenAt";
+
+    /** The writer's time of day, in milliseconds. */
+    private static final String SENT_AT = "sentAt";
 
     private final MongoCollection<Document> records;
     private final WriteAccess access = new WriteAccess(MongoErrors::isDenial);
@@ -51,6 +63,36 @@ final class MongoRecordStore implements RecordStore {
     }
 
     @Override
+    public Mono<RecordAge> age(String name, LockRecord record) {
+        return Mono.from(records.find(document(name, record))
+                        .projection(new Document(WRITTEN_AT, true)
+                                .append(SENT_AT, true)
+                                .append("now", "$$NOW"))
+                        .maxTime(SERVER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                        .first())
+                .onErrorMap(e -> MongoErrors.of(name, e))
+                .map(dates -> dates.containsKey(WRITTEN_AT)
+                        ? Mono.justOrEmpty(age(dates))
+                        // dates the record of an older client, so that a later process can tell its age
+                        : replace(name, record, record).then(Mono.<RecordAge>empty()))
+                .defaultIfEmpty(Mono.just(RecordAge.ZERO))
+                .flatMap(age -> age);
+    }
+
+    /** Returns empty for a server that only imitates MongoDB, and has not filled in a date. */
+    private static Optional<RecordAge> age(Document dates) {
+        if (dates.get(WRITTEN_AT) instanceof BsonTimestamp written
+                && written.getTime() != 0
+                && dates.get("now") instanceof Date now
+                && dates.get(SENT_AT) instanceof Long sent) {
+            Instant endOfSecond = Instant.ofEpochSecond(Integer.toUnsignedLong(written.getTime()) + 1);
+            return Optional.of(new RecordAge(
+                    Duration.between(endOfSecond, now.toInstant()), Duration.ofMillis(timeOfDay() - sent)));
+        }
+        return Optional.empty();
+    }
+
+    @Override
     public Optional<RecordListing> listing() {
         return Optional.of(new MongoRecordListing(records));
     }
@@ -59,7 +101,7 @@ final class MongoRecordStore implements RecordStore {
     public Mono<Boolean> create(String name, LockRecord record) {
         return write(
                 name,
-                Mono.from(records.insertOne(document(name, record)))
+                Mono.from(records.insertOne(dated(name, record)))
                         .map(inserted -> true)
                         .onErrorReturn(MongoRecordStore::isThere, false));
     }
@@ -78,11 +120,20 @@ final class MongoRecordStore implements RecordStore {
     public Mono<Boolean> replace(String name, LockRecord expected, LockRecord record) {
         return write(
                 name,
-                Mono.from(records.replaceOne(document(name, expected), document(name, record)))
+                Mono.from(records.replaceOne(document(name, expected), dated(name, record)))
                         .map(result -> result.getMatchedCount() > 0));
     }
 
-    /** Builds the stored document. It also serves as the filter of a replacement, in which null matches null. */
+    private static Document dated(String name, LockRecord record) {
+        return document(name, record).append(WRITTEN_AT, new BsonTimestamp()).append(SENT_AT, timeOfDay());
+    }
+
+    /** Can only contradict the server's age of a record, and so lengthen a wait. (H20) */
+    private static long timeOfDay() {
+        return Schedulers.parallel().now(TimeUnit.MILLISECONDS);
+    }
+
+    /** Builds the fields of a record. They also serve as the filter of a replacement, in which null matches null. */
     private static Document document(String name, LockRecord record) {
         return new Document("_id", name)
                 .append("version", record.version())

@@ -9,6 +9,7 @@ import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import java.time.Instant;
 import java.util.Date;
 import java.util.List;
@@ -24,7 +25,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
 @Tag("delayed")
-class MongoContractTest implements ForeignEntryContract, LockNotesContract, LockListingContract {
+class MongoContractTest
+        implements ForeignEntryContract, LockNotesContract, LockListingContract, ShortLivedProcessContract {
     private static MongoFixture fixture;
 
     @BeforeAll

@@ -11,10 +11,14 @@ import com.mongodb.event.CommandListener;
 import com.mongodb.event.CommandStartedEvent;
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;
+import com.mongodb.reactivestreams.client.MongoCollection;
+import io.reactivelock.record.LockRecord;
+import io.reactivelock.record.RecordAge;
 import io.reactivelock.record.RecordListing;
 import io.reactivelock.record.RecordStore;
 import io.reactivelock.record.RecordStoreContract;
 import io.reactivelock.testservers.MongoServer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +27,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.BsonString;
+import org.bson.BsonTimestamp;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -110,6 +115,30 @@ class MongoRecordStoreTest implements RecordStoreContract {
         assertThat(MongoFixture.get(untilAnswered(listing.list(Character.toString(Character.MAX_CODE_POINT), null)))
                         .records())
                 .isEmpty();
+    }
+
+    @Test
+    @DisplayName("H20: the server dates each write, and the first question dates the record of an older client")
+    void datesItsRecords() {
+        String name = MongoFixture.name();
+        MongoCollection<Document> records =
+                MongoRecordStore.ofMajority(client.getDatabase("reactive_lock").getCollection("records"));
+        Document old = freeRecord(name);
+        MongoFixture.get(Mono.from(records.insertOne(old)));
+        LockRecord record = MongoFixture.get(store.read(name));
+        assertThat(MongoFixture.get(store.age(name, record).hasElement())).isFalse();
+        assertThat(MongoFixture.get(store.age(name, record)).byServer()).isLessThan(Duration.ofHours(1));
+
+        MongoFixture.get(Mono.from(records.replaceOne(
+                new Document("_id", name),
+                old.append("writtenAt", new BsonTimestamp(1, 1)).append("sentAt", Long.MAX_VALUE))));
+        RecordAge disputed = MongoFixture.get(store.age(name, record));
+        assertThat(disputed.byServer()).isGreaterThan(Duration.ofDays(1));
+        assertThat(disputed.byClients()).isNegative();
+        LockRecord next = new LockRecord(3, null, 1, 1, 1, null);
+        assertThat(MongoFixture.get(store.replace(name, record, next))).isTrue();
+        assertThat(MongoFixture.get(store.age(name, record))).isEqualTo(RecordAge.ZERO);
+        assertThat(MongoFixture.get(store.age(name, next)).byServer()).isLessThan(Duration.ofHours(1));
     }
 
     private static Document freeRecord(String name) {

@@ -6,6 +6,7 @@ import static io.reactivelock.mysql.MySqlFixture.literal;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LossSignalsContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -17,7 +18,8 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 /** The backend's contracts, for one server and one driver. */
 @Execution(ExecutionMode.CONCURRENT)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class MySqlBackendContract implements WaitQueueContract, ForeignEntryContract, LossSignalsContract {
+abstract class MySqlBackendContract
+        implements WaitQueueContract, ForeignEntryContract, LossSignalsContract, ShortLivedProcessContract {
     private MySqlFixture fixture;
     private LockBackend backend;
 

@@ -7,6 +7,7 @@ import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import io.reactivelock.testservers.PostgresExtension;
 import java.util.List;
@@ -24,7 +25,8 @@ class PostgresContractTest
                 LockNotesContract,
                 ForeignEntryContract,
                 LockListingContract,
-                DirectoryQueueContract {
+                DirectoryQueueContract,
+                ShortLivedProcessContract {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 

@@ -5,6 +5,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ContractTime;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockNotesContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
@@ -76,7 +77,7 @@ class QuorumContractTest {
     @Execution(ExecutionMode.CONCURRENT)
     @Tag("full")
     @Tag("delayed")
-    class OfThreeRedisServers implements LockNotesContract {
+    class OfThreeRedisServers implements LockNotesContract, ShortLivedProcessContract {
         private static List<RedisServer> servers = List.of();
         private static LockBackend backend;
 

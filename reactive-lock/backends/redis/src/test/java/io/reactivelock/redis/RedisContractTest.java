@@ -4,6 +4,7 @@ import io.lettuce.core.SetArgs;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
 import io.reactivelock.testkit.LockNotesContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import io.reactivelock.testservers.RedisExtension;
 import java.util.HexFormat;
@@ -17,7 +18,12 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("delayed")
-class RedisContractTest implements WaitQueueContract, LockNotesContract, ForeignEntryContract, RedisDirectoryContract {
+class RedisContractTest
+        implements WaitQueueContract,
+                LockNotesContract,
+                ForeignEntryContract,
+                RedisDirectoryContract,
+                ShortLivedProcessContract {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 

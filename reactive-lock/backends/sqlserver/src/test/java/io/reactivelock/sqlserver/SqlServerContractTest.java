@@ -5,6 +5,7 @@ import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockListingContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.time.Duration;
@@ -19,7 +20,7 @@ import reactor.core.publisher.Mono;
 /** Runs if {@code -Dreactivelock.sqlserver=r2dbc:mssql://user:password@host/database} names a server. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("full")
-class SqlServerContractTest implements LockListingContract {
+class SqlServerContractTest implements LockListingContract, ShortLivedProcessContract {
     @RegisterExtension
     static final OptionalServerExtension SQL_SERVER = new OptionalServerExtension(OptionalServer.SQL_SERVER);
 

@@ -16,6 +16,7 @@ import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testkit.LockListingContract;
 import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
+import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testkit.WaitQueueContract;
 import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.ZooKeeperExtension;
@@ -43,7 +44,8 @@ class ZooKeeperContractTest
                 LossSignalsContract,
                 LockNotesContract,
                 DirectoryQueueContract,
-                LockListingContract {
+                LockListingContract,
+                ShortLivedProcessContract {
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();
 
