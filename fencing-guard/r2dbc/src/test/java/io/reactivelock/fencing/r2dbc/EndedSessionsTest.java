@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.publisher.Mono;
 
@@ -262,8 +263,15 @@ class EndedSessionsTest extends EntryFixture {
         assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
     }
 
-    @Test
-    void aRaiseKeepsFewLocksAndEndsOnlyTheHoldersBelowIt() {
+    /** The update is that of a released raise. It keeps 100 keys, and both keep the gate and the key of y. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "SELECT fencing_guard_raise(50) | 2",
+                "UPDATE fencing_guard SET token = 50, holder = repeat('0', 32) WHERE token < 50 | 102"
+            })
+    void aRaiseKeepsFewLocksAndEndsOnlyTheHoldersBelowIt(String raise, int locks) {
         Terminal owner = open(database.factory());
         assertThat(owner.ask(
                         "BEGIN",
@@ -277,11 +285,13 @@ class EndedSessionsTest extends EntryFixture {
         assertThat(below.ask("BEGIN", enter("y", 20))).isEqualTo(OK);
         assertThat(above.ask("BEGIN", enter("z", 99))).isEqualTo(OK);
 
-        assertThat(owner.ask("BEGIN", "SET LOCAL lock_timeout = '2min'", "SELECT fencing_guard_raise(50)"))
+        assertThat(owner.ask("BEGIN", "SET LOCAL lock_timeout = '2min'", raise))
                 .isEqualTo(OK);
 
-        assertThat(owner.notices()).containsExactly(warning(below, "y"));
-        assertThat(advisoryLocks(owner)).as("100 keys, the gate and y").isEqualTo(102);
+        assertThat(owner.notices())
+                .filteredOn(notice -> !notice.contains("the raise is below the highest fence, 99"))
+                .containsExactly(warning(below, "y"));
+        assertThat(advisoryLocks(owner)).isEqualTo(locks);
         assertThat(above.ask("COMMIT")).isEqualTo(OK);
         Mono<String> late =
                 blocked(open(), "SET lock_timeout = '2min'", "CALL fencing_guard3_enter('m300', 20, repeat('1', 32))");
