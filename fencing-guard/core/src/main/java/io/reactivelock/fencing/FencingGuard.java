@@ -6,6 +6,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.TokenFloors;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -42,7 +43,8 @@ public interface FencingGuard {
      * the lock timeout.
      *
      * <p>Succeeds if the token is above the highest one, or is the same token of the same holder. The call is therefore
-     * idempotent: retry it after an unknown outcome. A cancel does not stop a statement that was already sent.
+     * idempotent: retry it after an unknown outcome. A cancel does not stop a statement that was already sent. After
+     * a guard of this library has rejected the advance of a lease, its client asks for tokens above the fence.
      *
      * @param resource the resource to write, 1 to 512 characters
      * @param token the holder's fencing token
@@ -63,7 +65,10 @@ public interface FencingGuard {
         }
         List<Mono<Void>> advances = new TreeMap<>(tokens)
                 .entrySet().stream()
-                        .map(resource -> advance(resource.getKey(), resource.getValue()))
+                        .map(resource -> advance(resource.getKey(), resource.getValue())
+                                .doOnError(
+                                        StaleTokenException.class,
+                                        stale -> TokenFloors.refusedAmongOthers(resource.getValue(), stale.highest())))
                         .toList();
         return Flux.concat(advances).then();
     }

@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.shared.internal.TokenFloors;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -131,6 +132,7 @@ public abstract class RecordFencingGuard implements FencingGuard {
             long since = observation.isObserved() ? observation.moment() : 0;
             return explained("advance", resource, token, raise(resource, token))
                     .doOnSuccess(done -> observation.advanced(resource, token, since))
+                    .doOnError(StaleTokenException.class, stale -> TokenFloors.refused(token, stale.highest()))
                     .onErrorStop(); // G11
         });
     }

@@ -11,11 +11,9 @@ import io.reactivelock.blocking.internal.PoolKeys;
 import io.reactivelock.blocking.internal.Wait;
 import io.reactivelock.fencing.FencingGuard;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -35,16 +33,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Methods throw the errors that {@link LockClient} signals, and {@link IllegalStateException} on an event loop. An
  * interrupt ends a wait with {@link CancellationException}, stays set, and leaves no lock behind.
  *
- * <p>A client is thread-safe, and every setter returns a changed copy. Keep one client and its copies for the whole
- * application: after a fence has rejected a valid lease, they ask for a higher token. It never closes its {@link
- * LockClient}.
+ * <p>A client is thread-safe, and every setter returns a changed copy. It never closes its {@link LockClient}.
  */
 public final class BlockingLockClient {
     private final LockClient locks;
-
-    /** The fences that have rejected a valid lease, until the next grant of their lock. */
-    private final Map<String, Long> fences;
-
     private final @Nullable FencingGuard guard;
     private final Predicate<Object> isFencedBy;
     private final boolean interruptsOnLoss;
@@ -52,13 +44,11 @@ public final class BlockingLockClient {
 
     private BlockingLockClient(
             LockClient locks,
-            Map<String, Long> fences,
             @Nullable FencingGuard guard,
             Predicate<Object> isFencedBy,
             boolean interruptsOnLoss,
             boolean isInterruptible) {
         this.locks = locks;
-        this.fences = fences;
         this.guard = guard;
         this.isFencedBy = isFencedBy;
         this.interruptsOnLoss = interruptsOnLoss;
@@ -106,8 +96,7 @@ public final class BlockingLockClient {
      * @return the blocking client
      */
     public static BlockingLockClient create(LockClient locks) {
-        return new BlockingLockClient(
-                Objects.requireNonNull(locks, "locks"), new ConcurrentHashMap<>(), null, any -> true, true, true);
+        return new BlockingLockClient(Objects.requireNonNull(locks, "locks"), null, any -> true, true, true);
     }
 
     /**
@@ -120,7 +109,7 @@ public final class BlockingLockClient {
     @CheckReturnValue
     public BlockingLockClient guard(FencingGuard value) {
         Objects.requireNonNull(value, "guard");
-        return new BlockingLockClient(locks, fences, value, isFencedBy, interruptsOnLoss, isInterruptible);
+        return new BlockingLockClient(locks, value, isFencedBy, interruptsOnLoss, isInterruptible);
     }
 
     /**
@@ -131,7 +120,7 @@ public final class BlockingLockClient {
      */
     @CheckReturnValue
     public BlockingLockClient unfenced() {
-        return new BlockingLockClient(locks, fences, guard, any -> false, interruptsOnLoss, isInterruptible);
+        return new BlockingLockClient(locks, guard, any -> false, interruptsOnLoss, isInterruptible);
     }
 
     /**
@@ -144,7 +133,7 @@ public final class BlockingLockClient {
     public BlockingLockClient fencedOnlyBy(FencingGuard value) {
         Object key = value.fence();
         return new BlockingLockClient(
-                locks, fences, guard, pool -> PoolKeys.means(key, pool), interruptsOnLoss, isInterruptible);
+                locks, guard, pool -> PoolKeys.means(key, pool), interruptsOnLoss, isInterruptible);
     }
 
     /**
@@ -154,7 +143,7 @@ public final class BlockingLockClient {
      */
     @CheckReturnValue
     public BlockingLockClient withoutInterruptOnLoss() {
-        return new BlockingLockClient(locks, fences, guard, isFencedBy, false, isInterruptible);
+        return new BlockingLockClient(locks, guard, isFencedBy, false, isInterruptible);
     }
 
     /**
@@ -164,7 +153,7 @@ public final class BlockingLockClient {
      */
     @CheckReturnValue
     public BlockingLockClient uninterruptibleWaits() {
-        return new BlockingLockClient(locks, fences, guard, isFencedBy, interruptsOnLoss, false);
+        return new BlockingLockClient(locks, guard, isFencedBy, interruptsOnLoss, false);
     }
 
     /**
@@ -278,8 +267,7 @@ public final class BlockingLockClient {
 
     private Optional<HeldLock> find(LockRequest request, Duration wait, LeaseSearch.Attempt attempt) {
         BlockingCalls.requireBlockingThread("BlockingLockClient");
-        long fence = fences.getOrDefault(request.name(), 0L);
-        LockRequest blocking = request.uncancellableWork().tokenAbove(Math.max(fence, request.tokenAbove()));
+        LockRequest blocking = request.uncancellableWork();
         boolean isExclusive = request.permits().isEmpty();
         Optional<Lease> lease;
         try {
@@ -292,15 +280,10 @@ public final class BlockingLockClient {
             cancelled.initCause(e);
             throw cancelled;
         }
-        if (lease.isPresent() && isExclusive) {
-            fences.remove(request.name(), fence);
-        }
         return lease.map(granted -> bind(granted, isExclusive ? isFencedBy : any -> false));
     }
 
     private HeldLock bind(Lease lease, Predicate<Object> fenced) {
-        String name = lease.name();
-        return new HeldLock(
-                BoundLease.of(lease, fenced, interruptsOnLoss, highest -> fences.merge(name, highest, Math::max)));
+        return new HeldLock(BoundLease.of(lease, fenced, interruptsOnLoss));
     }
 }

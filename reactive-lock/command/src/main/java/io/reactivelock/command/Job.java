@@ -12,9 +12,11 @@ import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
+import io.reactivelock.shared.internal.RefusableLease;
 import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.Optional;
@@ -96,30 +98,32 @@ final class Job {
         }
     }
 
-    /** Repeats the acquire above the fence if the store has lost its token counter. (D4) */
+    /** Repeats the acquire above the fence if the store is behind it. (D4) */
     private Optional<Lease> acquireFenced() {
-        LockRequest request = options.request();
-        Optional<Lease> lease = acquire(request, options.tryOnce());
-        for (int grants = 1; guard != null && lease.isPresent(); grants++) {
-            try {
-                inbox.await(FirstReplyWait.FOR_GUARD.await(
-                        guard.advance(lease.get().name(), lease.get().token())));
-                break;
-            } catch (RuntimeException e) {
-                release(lease.get());
-                if (!(e instanceof StaleTokenException stale)
-                        || grants >= guard.options().grants()) {
-                    throw e;
-                }
-                // With --keep, the rejected grant still has the lock.
-                Optional<Duration> kept = request.holdAtLeast().filter(time -> !options.waitsForever());
-                LockRequest above = request.tokenAbove(stale.highest());
-                lease = kept.isPresent()
-                        ? acquire(above.waitTime(kept.get().plus(RELEASE_TIME)), false)
-                        : acquire(above, options.tryOnce());
-            }
+        return guard == null
+                ? acquire(options.request(), options.tryOnce())
+                : acquireFenced(guard, GrantRetry.first(options.request(), guard.options()));
+    }
+
+    private Optional<Lease> acquireFenced(FencingGuard fence, GrantRetry grant) {
+        Optional<Lease> granted = acquire(grant.request(), options.tryOnce());
+        if (granted.isEmpty()) {
+            return granted;
         }
-        return lease;
+        Lease lease = granted.get();
+        try {
+            inbox.await(FirstReplyWait.FOR_GUARD.await(fence.advance(lease.name(), lease.token())));
+            return granted;
+        } catch (RuntimeException e) {
+            // The program has not run, so --keep would only shut out the next attempt.
+            if (lease instanceof RefusableLease refused) {
+                refused.dropMinimumHold();
+            }
+            release(lease);
+            return grant.failed(grant.advanceFailed(e), next -> acquireFenced(fence, next), last -> {
+                throw e;
+            });
+        }
     }
 
     private Optional<Lease> acquire(LockRequest request, boolean tryOnce) {

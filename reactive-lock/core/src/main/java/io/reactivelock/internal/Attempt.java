@@ -87,6 +87,7 @@ final class Attempt extends TimerEntry implements Runnable, CoreSubscriber<Attem
         session.markReplied();
         session.runtime.timers.cancel(this);
         if (reply instanceof AttemptResult.Granted granted) {
+            session.runtime.floors.granted(request.name(), granted.token());
             long validUntil = sent.nanos() + LeaseTerms.validityNanos(request, granted.leaseTime());
             lock.onGranted(this, new Grant(seat.holder, granted, request, sent, validUntil));
         } else {

@@ -1,6 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.shared.internal.TokenFloors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -16,6 +17,7 @@ final class ClientRuntime {
     final SignalThreads signalThreads;
     final BackOff backOff;
     final HolderSource holders;
+    final TokenFloors floors;
     final WaiterLimit waiterLimit;
     final Observation observation;
     final PendingWork pendingWork = new PendingWork();
@@ -32,6 +34,7 @@ final class ClientRuntime {
     ClientRuntime(LockClientOptions options, HolderSource holders, LongUnaryOperator random) {
         this.options = options;
         this.holders = holders;
+        floors = TokenFloors.of(holders.client);
         // The timer gets its own thread, so that no user code can delay a renewal. (G6)
         scheduler = options.scheduler().orElseGet(() -> Schedulers.newSingle("reactive-lock", true));
         ownThreads = options.scheduler().isPresent() ? null : new ElasticThreads(scheduler);

@@ -14,7 +14,9 @@ final class HolderSource {
     private static final int BYTES = 2 * Long.BYTES;
 
     private final Consumer<byte[]> random;
-    private final long client;
+
+    /** The id that all holders of this source share. */
+    final long client;
 
     HolderSource() {
         this(new SecureRandom()::nextBytes);

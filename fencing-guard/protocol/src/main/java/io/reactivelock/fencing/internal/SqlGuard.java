@@ -10,6 +10,7 @@ import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.TextCache;
+import io.reactivelock.shared.internal.TokenFloors;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -123,6 +124,15 @@ public final class SqlGuard<C> {
         Fences.Call<Void> call = fences.advance(tokens, () -> progress().andThen(this::fenced));
         Mono<Void> advance = observed(
                 NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
+        Map<String, FencingToken> presented = Map.copyOf(tokens);
+        advance = advance.doOnError(StaleTokenException.class, stale -> {
+            FencingToken token = presented.get(stale.resource());
+            if (token != null && presented.size() > 1) {
+                TokenFloors.refusedAmongOthers(token, stale.highest());
+            } else if (token != null) {
+                TokenFloors.refused(token, stale.highest());
+            }
+        });
         return isRecorded() ? keptWithLeases(List.copyOf(tokens.values()), advance) : advance;
     }
 
@@ -305,10 +315,15 @@ public final class SqlGuard<C> {
     }
 
     Mono<Void> advanced(Mono<Void> advance, String resource, FencingToken token) {
+        Mono<Void> reported = advance.doOnError(error -> {
+            if (error instanceof StaleTokenException stale && stale.resource().equals(resource)) {
+                TokenFloors.refused(token, stale.highest());
+            }
+        });
         return observation.isObserved()
                 ? Mono.fromSupplier(this::progress)
-                        .flatMap(advanced -> advance.doOnSuccess(done -> advanced.accept(resource, token)))
-                : advance;
+                        .flatMap(advanced -> reported.doOnSuccess(done -> advanced.accept(resource, token)))
+                : reported;
     }
 
     /** Returns a listener that reports advances with the time since this moment. */

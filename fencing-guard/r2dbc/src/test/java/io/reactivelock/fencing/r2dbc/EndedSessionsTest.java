@@ -285,8 +285,7 @@ class EndedSessionsTest extends EntryFixture {
         assertThat(below.ask("BEGIN", enter("y", 20))).isEqualTo(OK);
         assertThat(above.ask("BEGIN", enter("z", 99))).isEqualTo(OK);
 
-        assertThat(owner.ask("BEGIN", "SET LOCAL lock_timeout = '2min'", raise))
-                .isEqualTo(OK);
+        assertThat(owner.ask("BEGIN", "SET LOCAL lock_timeout = '2min'", raise)).isEqualTo(OK);
 
         assertThat(owner.notices())
                 .filteredOn(notice -> !notice.contains("the raise is below the highest fence, 99"))

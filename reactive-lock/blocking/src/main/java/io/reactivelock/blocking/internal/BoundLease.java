@@ -4,11 +4,11 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.shared.internal.TokenFloors;
 import java.lang.ref.WeakReference;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
@@ -22,7 +22,6 @@ public final class BoundLease {
     private final Lease lease;
     private final Predicate<Object> isFencedBy;
     private final boolean interrupts;
-    private final LongConsumer onRejectedAdvance;
     final ThreadLeases owner;
     private final Disposable.Swap watch = Disposables.swap();
 
@@ -33,11 +32,10 @@ public final class BoundLease {
     private volatile boolean wasDisturbed;
     private volatile @Nullable FencingGuardException unknown;
 
-    private BoundLease(Lease lease, Predicate<Object> isFencedBy, boolean interrupts, LongConsumer onRejectedAdvance) {
+    private BoundLease(Lease lease, Predicate<Object> isFencedBy, boolean interrupts) {
         this.lease = lease;
         this.isFencedBy = isFencedBy;
         this.interrupts = interrupts;
-        this.onRejectedAdvance = onRejectedAdvance;
         this.owner = ThreadLeases.open();
     }
 
@@ -46,9 +44,8 @@ public final class BoundLease {
      *
      * @param isFencedBy tests the key of a guard's fence
      */
-    public static BoundLease of(
-            Lease lease, Predicate<Object> isFencedBy, boolean interrupts, LongConsumer onRejectedAdvance) {
-        BoundLease bound = new BoundLease(lease, isFencedBy, interrupts, onRejectedAdvance);
+    public static BoundLease of(Lease lease, Predicate<Object> isFencedBy, boolean interrupts) {
+        BoundLease bound = new BoundLease(lease, isFencedBy, interrupts);
         bound.owner.add(bound);
         // The engine keeps its subscribers, and an abandoned lease must stop its renewals. (C9)
         WeakReference<BoundLease> weakly = new WeakReference<>(bound);
@@ -111,10 +108,10 @@ public final class BoundLease {
         unknown = outcome;
     }
 
-    /** Notes a fence above this lease's token. If the lease is valid, its store has lost the token counter. (D4) */
+    /** Notes a fence above this lease's token. If the lease is valid, its store is behind the fences. (D4) */
     public void rejectedBy(long highest) {
         if (lease.isValid()) {
-            onRejectedAdvance.accept(highest);
+            TokenFloors.refusedAmongOthers(lease.token(), highest);
         }
     }
 
