@@ -40,9 +40,6 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     private final FencingGuardOptions options;
     private final Executor borrowers;
 
-    /** Null until a question has looked for it, because a wrapper may block or fail while it is unwrapped. */
-    private volatile @Nullable OutsidePool outside;
-
     private volatile String ownPlace = "";
 
     /**
@@ -89,16 +86,10 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     @Override
     public Mono<SqlSession<JdbcSession>> beside() {
         return open(JdbcCalls.THREADS, () -> {
-            OutsidePool found = findOutside();
+            // Each login looks for the pool again, because a source may replace it to change the password.
+            OutsidePool found = OutsidePool.of(source).orElse(null);
             return found == null ? source.getConnection() : found.connect();
         });
-    }
-
-    private @Nullable OutsidePool findOutside() {
-        if (outside == null) {
-            outside = OutsidePool.of(source).orElse(null);
-        }
-        return outside;
     }
 
     /** Returns a name for the database behind a connection, which differs only between the targets of a router. */

@@ -2,6 +2,7 @@ package io.reactivelock.sql.internal.drivers;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.util.Optional;
@@ -29,6 +30,26 @@ public final class PooledConnections {
         return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
                 ? bare(inner)
                 : factory;
+    }
+
+    /**
+     * Returns a factory of connections outside a pool. It looks for the driver's factory at each login, because a proxy may
+     * replace the pool to change the password, as Spring Cloud's refresh scope does.
+     */
+    public static ConnectionFactory beside(ConnectionFactory pool) {
+        return new Beside(pool);
+    }
+
+    private record Beside(ConnectionFactory pool) implements ConnectionFactory {
+        @Override
+        public Mono<Connection> create() {
+            return Mono.defer(() -> Mono.from(bare(pool).create()));
+        }
+
+        @Override
+        public ConnectionFactoryMetadata getMetadata() {
+            return bare(pool).getMetadata();
+        }
     }
 
     /** Returns the socket of a connection, or warns once if a wrapper or another version hides it. */

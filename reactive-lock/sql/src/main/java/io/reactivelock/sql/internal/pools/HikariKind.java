@@ -50,10 +50,49 @@ final class HikariKind implements PoolKind {
     public Optional<PoolTwin> twin(DataSource source) throws SQLException {
         for (Class<?> type : POOLS.visibleFrom(HikariKind.class)) {
             if (source.isWrapperFor(type)) {
-                return Optional.of(Twin.of(source.unwrap(type)));
+                return Optional.of(new RenewedTwin(source));
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Follows a source that replaces its pool to change the login, as Spring Cloud's refresh scope does. It stays with a
+     * pool while that is open or its login works, because another pool of a router could lead to other locks.
+     */
+    private static final class RenewedTwin implements PoolTwin {
+        private final DataSource source;
+        private volatile Twin twin;
+
+        RenewedTwin(DataSource source) throws SQLException {
+            this.source = source;
+            this.twin = Twin.of(source.unwrap(HikariDataSource.class));
+        }
+
+        @Override
+        public Connection connect() throws SQLException {
+            Twin known = twin;
+            try {
+                return known.connect();
+            } catch (SQLException refused) {
+                Twin present = known.pool().isClosed() ? Twin.of(source.unwrap(HikariDataSource.class)) : known;
+                if (present.equals(known)) {
+                    throw refused;
+                }
+                twin = present;
+                return present.connect();
+            }
+        }
+
+        @Override
+        public Optional<String> url() {
+            return twin.url();
+        }
+
+        @Override
+        public Optional<DataSource> poolWithSameTables() {
+            return twin.poolWithSameTables();
+        }
     }
 
     /** A class of its own, so that the JVM loads it only with HikariCP. */
