@@ -36,8 +36,9 @@ import reactor.core.CoreSubscriber;
  * Calls to subscribers, drivers and schedulers are effects of the step, and run after the monitor is released.
  */
 final class NamedLock extends TimerEntry {
-    private static final String OF_THIS_CLIENT = "held by another holder in this same client; if that is the caller"
-            + " itself, pass its lease on, and make the request reentrant()";
+    private static final String OF_THIS_CLIENT = "held by another holder in this same client";
+    private static final String HOW_TO_REENTER =
+            "; if that is the caller itself, pass its lease on, and make the request reentrant()";
 
     /** The request that created this object. All waiters share its lock name and lease time. */
     final LockRequest terms;
@@ -197,9 +198,13 @@ final class NamedLock extends TimerEntry {
         LockException error = seat == null
                 ? new LockTimeoutException(terms.name(), waitTime, null)
                 : seat.deadlineError(waitTime, lease != null || returnedGrants != waiter.returnedGrantsAtJoin);
+        // A re-entrant request follows that advice already, and one for permits cannot.
+        boolean couldReenter =
+                !waiter.request.isReentrant() && waiter.request.permits().isEmpty();
+        String holder = couldReenter ? OF_THIS_CLIENT + HOW_TO_REENTER : OF_THIS_CLIENT;
         return lease != null && error instanceof LockTimeoutException timeout
                 ? new LockTimeoutException(
-                        terms.name(), waitTime, timeout.heldFor().orElse(null), OF_THIS_CLIENT)
+                        terms.name(), waitTime, timeout.heldFor().orElse(null), holder)
                 : error;
     }
 
