@@ -3,6 +3,7 @@ package io.reactivelock.spring.web;
 import io.micrometer.context.ContextRegistry;
 import io.micrometer.context.ThreadLocalAccessor;
 import io.reactivelock.Lease;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.MDC;
 import org.springframework.beans.factory.DisposableBean;
@@ -41,9 +42,7 @@ public final class ReactiveLockMdcAutoConfiguration {
         /** Removes the accessor, unless an application that started later has replaced it. */
         @Override
         public void destroy() {
-            if (registry.getThreadLocalAccessors().contains(accessor)) {
-                registry.removeThreadLocalAccessor((Object) Lease.class);
-            }
+            registry.removeThreadLocalAccessor(accessor.retire());
         }
     }
 
@@ -58,9 +57,18 @@ public final class ReactiveLockMdcAutoConfiguration {
 
         private static final ThreadLocal<@Nullable Lease> CURRENT = new ThreadLocal<>();
 
+        private volatile Object key = Lease.class;
+
         @Override
         public Object key() {
-            return Lease.class;
+            return key;
+        }
+
+        /** Takes a key that no other accessor has. Before 1.2.1, the registry removes only by a key that is a text. */
+        String retire() {
+            String unique = UUID.randomUUID().toString();
+            key = unique;
+            return unique;
         }
 
         @Override

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.ConnectionFactories;
@@ -191,9 +192,10 @@ class OptionalLibrariesTest {
                 });
     }
 
-    public static class BlockingShop {
+    public static class BlockingShop implements Runnable {
+        @Override
         @Locked("item")
-        public void sell() {}
+        public void run() {}
     }
 
     @Test
@@ -206,6 +208,17 @@ class OptionalLibrariesTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasStackTraceContaining("a blocking method needs reactive-lock-spring-boot-starter-jdbc"));
+    }
+
+    @Test
+    @DisplayName("a blocking method runs with Spring's support for MyBatis and JPA, but without those libraries")
+    void locksWithoutTheLibrariesBehindSpringsSupport() {
+        HidingClassLoader loader = new HidingClassLoader(
+                List.of("org.apache.ibatis.", "jakarta.persistence.", "org.hibernate."));
+        application(loader)
+                .withBean(LockBackend.class, InMemoryLockBackend::create)
+                .withBean("shop", ClassUtils.resolveClassName(BlockingShop.class.getName(), loader))
+                .run(context -> assertThatNoException().isThrownBy(context.getBean("shop", Runnable.class)::run));
     }
 
     @Test

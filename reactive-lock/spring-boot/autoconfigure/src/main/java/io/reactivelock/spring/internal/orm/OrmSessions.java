@@ -25,7 +25,8 @@ public final class OrmSessions {
             && OptionalClasses.has("org.springframework.orm.jpa.EntityManagerHolder");
     private static final boolean HAS_HIBERNATE =
             HAS_JPA && OptionalClasses.has("org.hibernate.engine.spi.SessionImplementor");
-    private static final boolean HAS_MYBATIS = OptionalClasses.has("org.mybatis.spring.SqlSessionHolder");
+    private static final boolean HAS_MYBATIS = OptionalClasses.has("org.apache.ibatis.session.SqlSession")
+            && OptionalClasses.has("org.mybatis.spring.SqlSessionHolder");
 
     private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 
