@@ -58,10 +58,21 @@ public final class LockedAutoConfiguration {
     static DefaultPointcutAdvisor lockedAdvisor(LockedMethods methods, Environment environment) {
         MethodInterceptor advice = methods::invoke;
         DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(new LockedAnnotations.Pointcut(), advice);
-        advisor.setOrder(Binder.get(environment)
-                .bindOrCreate("reactive-lock.aspect", LockedProperties.class)
-                .order());
+        advisor.setOrder(order(environment));
         return advisor;
+    }
+
+    private static int order(Environment environment) {
+        return Binder.get(environment)
+                .bindOrCreate("reactive-lock.aspect", LockedProperties.class)
+                .order();
+    }
+
+    @Bean
+    @Lazy(false)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static RetryOrder lockedRetryOrder(ConfigurableListableBeanFactory beans, Environment environment) {
+        return new RetryOrder(beans, order(environment));
     }
 
     @Bean

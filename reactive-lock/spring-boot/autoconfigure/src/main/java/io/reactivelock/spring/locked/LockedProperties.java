@@ -8,7 +8,7 @@ import org.springframework.core.Ordered;
  * Properties of the {@code Locked} advice.
  *
  * @param order Order of the advice for Locked methods. The default places it outside Transactional, which has the
- *     lowest precedence by default, and inside retries.
+ *     lowest precedence by default.
  */
 @ConfigurationProperties("reactive-lock.aspect")
 record LockedProperties(@DefaultValue("" + DEFAULT_ORDER) int order) {
