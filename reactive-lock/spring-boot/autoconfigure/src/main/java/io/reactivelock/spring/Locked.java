@@ -80,12 +80,34 @@ public @interface Locked {
      * <p>Everything else is plain text: <code>item:{id}</code> is one lock for all ids, and causes a warning at
      * startup.
      *
+     * <p>A collection or an array is joined with commas into one name, which causes a warning. Set {@link #each} to
+     * lock its elements.
+     *
      * <p>Observers count the lock under its profile, or else under the text before the first expression.
      *
      * @return the lock name template
      */
     @AliasFor("value")
     String name() default "";
+
+    /**
+     * Takes one lock for each element of the collection or array in the name.
+     *
+     * <pre>{@code
+     * @Locked(name = "item:#{#skus}", each = true)
+     * public void sell(List<String> skus) { ... }
+     * }</pre>
+     *
+     * <p>A call with {@code pear} and {@code apple} takes {@code item:apple} and then {@code item:pear}, as if the
+     * annotation were repeated. Each lock is fenced with its own token, and the loss of one lease ends the work.
+     *
+     * <p>Exactly one expression must yield a collection or an array. The call fails with
+     * {@link IllegalArgumentException}, before it takes any lock, if an element is null, if it would need more than 100
+     * locks, or if it would have none because the collection is empty.
+     *
+     * @return whether to lock each element; by default, the annotation takes one lock
+     */
+    boolean each() default false;
 
     /**
      * Selects the lock's settings from {@code reactive-lock.profiles}.

@@ -4,7 +4,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.client.ReactiveLockProperties.Terms;
 import io.reactivelock.spring.internal.PropertyRule;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -66,19 +65,10 @@ final class ProfileRequests {
             request = request.withoutRenewal();
             set("drift-margin", Terms::driftMargin, LockRequest::driftMargin);
         }
-        set("wait-time", Terms::waitTime, ProfileRequests::waitTime);
+        set("wait-time", Terms::waitTime, PropertyRule::waitTime);
         set("max-hold", Terms::maxHold, LockRequest::maxHold);
         set("hold-at-least", Terms::holdAtLeast, LockRequest::holdAtLeast);
         return request;
-    }
-
-    private static LockRequest waitTime(LockRequest request, Duration waitTime) {
-        if (waitTime.isZero()) {
-            throw new IllegalArgumentException(
-                    "wait time must be more than 0, because it also limits the wait for the server's reply. To try a"
-                            + " lock once, use tryWithLock, or @Locked(onBusy = Locked.OnBusy.SKIP) or FAIL");
-        }
-        return request.waitTime(waitTime);
     }
 
     private boolean isRenewed() {

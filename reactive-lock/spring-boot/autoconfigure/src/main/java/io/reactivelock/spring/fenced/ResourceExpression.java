@@ -1,5 +1,6 @@
 package io.reactivelock.spring.fenced;
 
+import io.reactivelock.spring.internal.NameValues;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
@@ -71,8 +72,10 @@ record ResourceExpression(String text, Value value, String method) {
             return names(value.of(context, root));
         } catch (EvaluationException e) {
             throw new IllegalStateException(
-                    "@Fenced on " + method + ": \"" + text + "\" cannot be evaluated: " + e.getMessage()
-                            + "; give this method its own @Fenced that uses its arguments",
+                    "@Fenced on " + method + ": \"" + text + "\" cannot be evaluated: "
+                            + NameValues.withoutText(e)
+                                    .orElse(e.getMessage()
+                                            + "; give this method its own @Fenced that uses its arguments"),
                     e);
         }
     }

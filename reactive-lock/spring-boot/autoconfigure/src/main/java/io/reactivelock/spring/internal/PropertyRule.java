@@ -1,5 +1,7 @@
 package io.reactivelock.spring.internal;
 
+import io.reactivelock.LockRequest;
+import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
@@ -36,6 +38,16 @@ public final class PropertyRule {
         // This constructor fixes the cause at null, so initCause would throw.
         broken.addSuppressed(cause);
         return broken;
+    }
+
+    /** Sets the wait time of a property or an annotation. Whoever writes zero means a single try. */
+    public static LockRequest waitTime(LockRequest request, Duration waitTime) {
+        if (waitTime.isZero()) {
+            throw new IllegalArgumentException(
+                    "wait time must be more than 0, because it also limits the wait for the server's reply. To try a"
+                            + " lock once, use tryWithLock, or @Locked(onBusy = Locked.OnBusy.SKIP) or FAIL");
+        }
+        return request.waitTime(waitTime);
     }
 
     private static String sentence(String rule) {

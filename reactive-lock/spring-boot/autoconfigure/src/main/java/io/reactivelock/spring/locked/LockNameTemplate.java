@@ -1,28 +1,29 @@
 package io.reactivelock.spring.locked;
 
+import io.reactivelock.spring.internal.NameValues;
+import io.reactivelock.spring.locked.NameContext.Parameters;
+import io.reactivelock.spring.locked.NameContext.Root;
 import java.lang.reflect.Method;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.core.DefaultParameterNameDiscoverer;
-import org.springframework.core.ParameterNameDiscoverer;
 import org.springframework.expression.BeanResolver;
-import org.springframework.expression.EvaluationContext;
 import org.springframework.expression.Expression;
 import org.springframework.expression.ExpressionException;
 import org.springframework.expression.ParserContext;
-import org.springframework.expression.PropertyAccessor;
 import org.springframework.expression.TypedValue;
 import org.springframework.expression.common.CompositeStringExpression;
+import org.springframework.expression.common.ExpressionUtils;
 import org.springframework.expression.common.LiteralExpression;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.CompoundExpression;
@@ -34,11 +35,13 @@ import org.springframework.expression.spel.ast.Selection;
 import org.springframework.expression.spel.ast.VariableReference;
 import org.springframework.expression.spel.standard.SpelExpression;
 import org.springframework.expression.spel.standard.SpelExpressionParser;
-import org.springframework.expression.spel.support.StandardEvaluationContext;
+import org.springframework.util.ObjectUtils;
 import org.springframework.util.StringUtils;
 
 /** A lock name template with SpEL expressions. */
 final class LockNameTemplate {
+    static final String ONE_COLLECTION = "each = true needs exactly one expression that yields a collection or an array";
+
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
     private static final Pattern VARIABLE = Pattern.compile("#\\w+");
     /** Matches two common mistakes: the placeholder {@code {id}} and the bare expression {@code 'item:' + id}. */
@@ -103,28 +106,75 @@ final class LockNameTemplate {
     /**
      * Computes the lock name for one call.
      *
+     * @param onJoined runs if the name contains a whole collection
      * @throws IllegalArgumentException if an expression fails or evaluates to null; an unchecked exception of the
      *     application's own method passes unchanged
      */
-    String name(@Nullable Object target, @Nullable Object[] args, BeanResolver beans) {
+    String name(@Nullable Object target, @Nullable Object[] args, BeanResolver beans, Runnable onJoined) {
         if (constant) {
             return text;
         }
-        CallContext context = new CallContext(new Root(target, method, args), parameters, args, beans);
+        NameContext context = new NameContext(new Root(target, method, args), parameters, args, beans);
         StringBuilder name = new StringBuilder();
         for (Expression part : parts) {
-            name.append(value(part, context));
+            name.append(computed(part, () -> part.getValue(context, String.class)));
+        }
+        if (context.hasJoined()) {
+            onJoined.run();
         }
         return name.toString();
     }
 
-    private String value(Expression part, CallContext context) {
-        String value;
+    /**
+     * Computes one lock name for each element of the template's collection. An element gets the name that it would get
+     * as a single value.
+     *
+     * @return the names, which the stream computes one by one
+     * @throws IllegalArgumentException as {@link #name} does, and unless exactly one expression yields a collection
+     */
+    Stream<String> nameOfEach(@Nullable Object target, @Nullable Object[] args, BeanResolver beans) {
+        NameContext context = new NameContext(new Root(target, method, args), parameters, args, beans);
+        List<Object> values = parts.stream()
+                .map(part -> computed(part, () -> part.getValue(context)))
+                .toList();
+        int[] collections = IntStream.range(0, values.size())
+                .filter(index -> NameContext.hasElements(values.get(index)))
+                .toArray();
+        if (collections.length != 1) {
+            throw new IllegalArgumentException(ONE_COLLECTION + ", but " + this + " has " + collections.length);
+        }
+        int at = collections[0];
+        String before = texts(values, 0, at, context);
+        String after = texts(values, at + 1, values.size(), context);
+        Stream<?> elements = values.get(at) instanceof Collection<?> collection
+                ? collection.stream()
+                : Arrays.stream(ObjectUtils.toObjectArray(values.get(at)));
+        return elements.map(element -> before + text(parts.get(at), element, context) + after);
+    }
+
+    private String texts(List<Object> values, int from, int to, NameContext context) {
+        return IntStream.range(from, to)
+                .mapToObj(index -> text(parts.get(index), values.get(index), context))
+                .collect(Collectors.joining());
+    }
+
+    private String text(Expression part, @Nullable Object value, NameContext context) {
+        if (value == null) {
+            throw new IllegalArgumentException(where(part) + "has an element that is null; remove it");
+        }
+        return computed(part, () -> ExpressionUtils.convertTypedValue(context, new TypedValue(value), String.class));
+    }
+
+    private <T> T computed(Expression part, Supplier<@Nullable T> evaluation) {
+        T value;
         try {
-            value = part.getValue(context, String.class);
+            value = evaluation.get();
         } catch (RuntimeException | IllegalAccessError e) { // that error reports an assignment to a method call
             if (e instanceof ExpressionException || isOfTheExpression(e)) {
-                throw new IllegalArgumentException(where(part) + "cannot be computed: " + reason(e), e);
+                throw new IllegalArgumentException(
+                        where(part) + "cannot be computed: "
+                                + NameValues.withoutText(e).orElseGet(() -> reason(e)),
+                        e);
             }
             throw e;
         } catch (StackOverflowError e) {
@@ -158,8 +208,12 @@ final class LockNameTemplate {
     }
 
     private String where(Expression part) {
-        return "#{" + StringUtils.truncate(part.getExpressionString(), LONGEST_QUOTE) + "} in the lock name '"
-                + StringUtils.truncate(text, LONGEST_QUOTE) + "' ";
+        return "#{" + StringUtils.truncate(part.getExpressionString(), LONGEST_QUOTE) + "} in " + this + " ";
+    }
+
+    @Override
+    public String toString() {
+        return "the lock name '" + StringUtils.truncate(text, LONGEST_QUOTE) + "'";
     }
 
     /**
@@ -222,29 +276,6 @@ final class LockNameTemplate {
     }
 
     /**
-     * The parameters of a method, looked up once.
-     *
-     * @param positions the position for each name of a parameter: {@code id}, {@code p0}, {@code a0}
-     * @param areNamed whether the class was compiled with parameter names
-     */
-    private record Parameters(Map<String, Integer> positions, boolean areNamed) {
-        private static final ParameterNameDiscoverer NAMES = new DefaultParameterNameDiscoverer();
-
-        static Parameters of(Method method) {
-            @Nullable String @Nullable [] names = NAMES.getParameterNames(method);
-            Map<String, Integer> positions = new TreeMap<>();
-            for (int i = 0; i < (names == null ? method.getParameterCount() : names.length); i++) {
-                positions.put("p" + i, i);
-                positions.put("a" + i, i);
-                if (names != null && names[i] != null) {
-                    positions.put(names[i], i);
-                }
-            }
-            return new Parameters(positions, names != null);
-        }
-    }
-
-    /**
      * The variables ({@code #id}) and root properties ({@code id}) that an expression reads. Properties of other
      * objects are left out.
      *
@@ -280,94 +311,6 @@ final class LockNameTemplate {
                     && ((parent instanceof CompoundExpression && child > 0)
                             || parent instanceof Indexer
                             || parent instanceof InlineMap);
-        }
-    }
-
-    /**
-     * Evaluation context of a lock name for one call. {@code #id} reads a parameter, and so does {@code id} unless the
-     * root has a property of that name.
-     */
-    private static final class CallContext extends StandardEvaluationContext {
-        private final Parameters parameters;
-        private final @Nullable Object[] args;
-        private boolean hasParameterAccessor;
-
-        CallContext(Root root, Parameters parameters, @Nullable Object[] args, BeanResolver beans) {
-            super(root);
-            this.parameters = parameters;
-            this.args = args;
-            setBeanResolver(beans);
-        }
-
-        /** Most lock names read no property, so the accessors and their caches are created only for those that do. */
-        @Override
-        public List<PropertyAccessor> getPropertyAccessors() {
-            if (!hasParameterAccessor) {
-                hasParameterAccessor = true;
-                addPropertyAccessor(new ParameterAccessor());
-            }
-            return super.getPropertyAccessors();
-        }
-
-        /** Accessor that exposes parameters as properties of the root. */
-        private final class ParameterAccessor implements PropertyAccessor {
-            @Override
-            public Class<?>[] getSpecificTargetClasses() {
-                return new Class<?>[] {Root.class};
-            }
-
-            @Override
-            public boolean canRead(EvaluationContext context, @Nullable Object target, String name) {
-                return !Root.PROPERTIES.contains(name) && parameters.positions().containsKey(name);
-            }
-
-            @Override
-            public TypedValue read(EvaluationContext context, @Nullable Object target, String name) {
-                return new TypedValue(lookupVariable(name));
-            }
-
-            @Override
-            public boolean canWrite(EvaluationContext context, @Nullable Object target, String name) {
-                return false;
-            }
-
-            @Override
-            public void write(EvaluationContext context, @Nullable Object target, String name, @Nullable Object value) {
-                throw new UnsupportedOperationException("parameters are read-only");
-            }
-        }
-
-        @Override
-        public @Nullable Object lookupVariable(String name) {
-            Integer position = parameters.positions().get(name);
-            return position == null ? super.lookupVariable(name) : args[position];
-        }
-    }
-
-    /** The object {@code #root} in the expressions of a lock name. */
-    static final class Root {
-        static final Set<String> PROPERTIES = Set.of("target", "method", "args", "class");
-
-        private final @Nullable Object target;
-        private final Method method;
-        private final @Nullable Object[] args;
-
-        Root(@Nullable Object target, Method method, @Nullable Object[] args) {
-            this.target = target;
-            this.method = method;
-            this.args = args;
-        }
-
-        public @Nullable Object getTarget() {
-            return target;
-        }
-
-        public Method getMethod() {
-            return method;
-        }
-
-        public @Nullable Object[] getArgs() {
-            return args.clone();
         }
     }
 }

@@ -24,7 +24,7 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
         hints.reflection()
                 .registerType(Locked.class, MemberCategory.INVOKE_DECLARED_METHODS)
                 .registerType(Locked.Several.class, MemberCategory.INVOKE_DECLARED_METHODS)
-                .registerType(LockNameTemplate.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+                .registerType(NameContext.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
     }
 
     @Override

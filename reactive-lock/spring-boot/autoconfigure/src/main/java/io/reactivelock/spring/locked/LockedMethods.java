@@ -6,6 +6,7 @@ import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.OptionalClasses;
+import io.reactivelock.spring.internal.PropertyRule;
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
@@ -40,6 +41,9 @@ import reactor.util.Loggers;
  */
 final class LockedMethods implements LockUse.Methods {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
+    private static final String JOINED = "the lock name joins a collection into one lock, so calls that share only some"
+            + " elements do not exclude each other; add each = true to lock each element. If the elements form one key,"
+            + " join them yourself, as in #{T(String).join(',', #parts)}";
 
     private final ConfigurableBeanFactory beans;
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
@@ -147,7 +151,12 @@ final class LockedMethods implements LockUse.Methods {
             request = name.constant().map(request::name).orElse(request).reentrant();
             // Sends nothing without a subscription, but rejects settings that the backend does not support.
             Objects.requireNonNull(locks.tryAcquire(request));
-            return new MethodLock<>(name, request, scope.apply(locks));
+            boolean isForEach = annotation.getBoolean("each");
+            if (isForEach && name.constant().isPresent()) {
+                throw new IllegalArgumentException(LockNameTemplate.ONE_COLLECTION + ", as in \"item:#{#skus}\"");
+            }
+            String joined = InvalidLockedException.where(annotation, method) + JOINED;
+            return new MethodLock<>(name, isForEach, () -> warnOnce(joined), request, scope.apply(locks));
         } catch (IllegalArgumentException | NoSuchBeanDefinitionException e) {
             throw InvalidLockedException.of(
                     annotation, method, e, "Correct the annotation, or the property or bean that it needs.");
@@ -161,8 +170,7 @@ final class LockedMethods implements LockUse.Methods {
             LockNameTemplate name = LockNameTemplate.parse(resolved(annotation.getString("name")), annotated);
             name.mistake()
                     .map(InvalidLockedException.where(annotation, method)::concat)
-                    .filter(warned::add)
-                    .ifPresent(LOG::warn);
+                    .ifPresent(this::warnOnce);
             return name;
         } catch (IllegalArgumentException e) {
             throw InvalidLockedException.of(
@@ -170,6 +178,12 @@ final class LockedMethods implements LockUse.Methods {
                     method,
                     e,
                     "Write the lock name as text, with #{...} around each expression, as in \"item:#{#id}\".");
+        }
+    }
+
+    private void warnOnce(String warning) {
+        if (warned.add(warning)) {
+            LOG.warn(warning);
         }
     }
 
@@ -237,7 +251,7 @@ final class LockedMethods implements LockUse.Methods {
             LockRequest terms = withDurations(profileOf(profiles));
             Optional<Duration> waitTime = duration("waitTime");
             if (waitTime.isPresent()) {
-                terms = terms.waitTime(waitTime.get());
+                terms = PropertyRule.waitTime(terms, waitTime.get());
             }
             Optional<Duration> maxHold = duration("maxHold");
             return maxHold.isPresent() ? terms.maxHold(maxHold.get()) : terms;

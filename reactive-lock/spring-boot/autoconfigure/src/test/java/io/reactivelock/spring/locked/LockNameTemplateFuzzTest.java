@@ -111,7 +111,7 @@ class LockNameTemplateFuzzTest {
         template.mistake().ifPresent(warning -> assertThat(warning).hasSizeLessThan(LONGEST_MESSAGE));
         return template.name("shop", new @Nullable Object[] {id, 7, Map.of("k", "v"), null}, (context, bean) -> {
             throw new AccessException("no bean '" + bean + "'");
-        });
+        }, () -> {});
     }
 
     private String pick(List<String> pieces) {
@@ -182,7 +182,7 @@ class LockNameTemplateFuzzTest {
     void passesOnAnExceptionOfTheApplication() {
         LockNameTemplate template = LockNameTemplate.parse("#{@tenants.current()}", method);
         assertThatIllegalStateException()
-                .isThrownBy(() -> template.name("shop", new Object[4], (context, bean) -> new Tenants()))
+                .isThrownBy(() -> template.name("shop", new Object[4], (context, bean) -> new Tenants(), () -> {}))
                 .withMessage("no tenant");
     }
 

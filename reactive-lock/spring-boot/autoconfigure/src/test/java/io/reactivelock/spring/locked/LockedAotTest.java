@@ -74,7 +74,7 @@ class LockedAotTest {
                 .accepts(hints);
         assertThat(RuntimeHintsPredicates.reflection().onMethodInvocation(Depot.class, "send"))
                 .accepts(hints);
-        assertThat(RuntimeHintsPredicates.reflection().onMethodInvocation(LockNameTemplate.Root.class, "getTarget"))
+        assertThat(RuntimeHintsPredicates.reflection().onMethodInvocation(NameContext.Root.class, "getTarget"))
                 .accepts(hints);
         assertThat(RuntimeHintsPredicates.reflection()
                         .onType(Locked.class)

@@ -181,6 +181,16 @@ class LockedChecksTest {
         }
     }
 
+    static class NoWait {
+        @Locked(name = "a", waitTime = "0s")
+        public void buy() {}
+    }
+
+    static class EachOfNothing {
+        @Locked(name = "item", each = true)
+        public void buy() {}
+    }
+
     static class BadDuration {
         @Locked(name = "a", leaseTime = "${lease}")
         public Mono<String> buy() {
@@ -259,6 +269,8 @@ class LockedChecksTest {
                         new NotATemplate(), "'#id' is plain text in this lock name and is not evaluated; write #{#id}"),
                 Arguments.of(new BadName(), "no control characters"),
                 Arguments.of(new NoProperty(), "no.such.property"),
+                Arguments.of(new NoWait(), "@Locked(onBusy = Locked.OnBusy.SKIP) or FAIL"),
+                Arguments.of(new EachOfNothing(), "each = true needs exactly one expression"),
                 Arguments.of(new BadDuration(), "leaseTime 'ten seconds' is not a duration"),
                 Arguments.of(
                         new HoldsTooLong(), "the minimum hold time must be at most the lease time (10s), but was 11s"),
