@@ -15,6 +15,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Description;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -35,6 +36,7 @@ final class ChosenStoreAutoConfiguration {
     private static final Logger LOG = Loggers.getLogger(ChosenStoreAutoConfiguration.class);
 
     @Bean
+    @Description("the memory of this process")
     @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "memory")
     LockBackend lockBackend() {
         LOG.warn(
@@ -49,6 +51,7 @@ final class ChosenStoreAutoConfiguration {
     @EnableConfigurationProperties(KubernetesProperties.class)
     static class Kubernetes {
         @Bean
+        @Description("the Leases of Kubernetes")
         KubernetesLockBackend lockBackend(KubernetesProperties properties) {
             return properties.backend();
         }
@@ -61,9 +64,24 @@ final class ChosenStoreAutoConfiguration {
     static class MissingKubernetes {
         @Bean
         LockBackend lockBackend() {
-            throw new StartupException(
-                    "reactive-lock.store is kubernetes, but that store is not on the class path.",
-                    "Add the dependency io.reactivelock:reactive-lock-kubernetes.");
+            throw missing("kubernetes");
         }
+    }
+
+    /** With its artifact, {@link RedisLockAutoConfiguration} provides this store. */
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "redis")
+    @ConditionalOnMissingClass("io.reactivelock.redis.RedisLockBackend")
+    static class MissingRedis {
+        @Bean
+        LockBackend lockBackend() {
+            throw missing("redis");
+        }
+    }
+
+    private static StartupException missing(String store) {
+        return new StartupException(
+                "reactive-lock.store is " + store + ", but that store is not on the class path.",
+                "Add the dependency io.reactivelock:reactive-lock-" + store + ".");
     }
 }

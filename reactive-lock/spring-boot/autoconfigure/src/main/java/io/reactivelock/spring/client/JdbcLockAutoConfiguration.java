@@ -19,13 +19,14 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.context.annotation.Lazy;
 
 /**
  * Auto-configuration of locks on the application's {@code DataSource}, if {@code reactive-lock-jdbc} is on the class
- * path. It takes precedence over the other backends, unless {@code reactive-lock.redis.url} is set. It backs off if the
+ * path. It takes precedence over the other backends, unless the properties choose Redis. It backs off if the
  * application defines a {@link LockBackend} or a {@link LockClient}.
  */
 @AutoConfiguration(
@@ -40,7 +41,7 @@ import org.springframework.context.annotation.Lazy;
         })
 @ConditionalOnClass(JdbcLockBackend.class)
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@Conditional(LocksRedisUrl.IsUnset.class)
+@Conditional(LocksRedisUrl.RedisIsNotChosen.class)
 @ConditionalOnSingleCandidate(DataSource.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties({JdbcLockProperties.class, ReactiveLockProperties.class})
@@ -57,6 +58,7 @@ public final class JdbcLockAutoConfiguration {
 
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
+    @Description("the database of the DataSource")
     @DependsOnDatabaseInitialization
     @Nullable
     JdbcLockBackend lockBackend(

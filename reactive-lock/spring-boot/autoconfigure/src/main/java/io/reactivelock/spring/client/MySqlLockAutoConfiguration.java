@@ -21,6 +21,7 @@ import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitializat
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -28,7 +29,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Auto-configuration of locks in the application's MySQL or MariaDB, if {@code reactive-lock-mysql} is on the class
- * path. It takes precedence over the starter's Redis backend, unless {@code reactive-lock.redis.url} is set. If
+ * path. It takes precedence over the starter's Redis backend, unless the properties choose Redis. If
  * {@code reactive-lock-postgresql} is present too, {@code spring.r2dbc.url} decides between the two. It backs off if
  * the application defines a {@link LockBackend} or a {@link LockClient}.
  */
@@ -40,7 +41,7 @@ import org.springframework.util.ClassUtils;
         })
 @ConditionalOnClass({MySqlLockBackend.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@Conditional({LocksRedisUrl.IsUnset.class, MySqlLockAutoConfiguration.PostgresIsNotMeant.class})
+@Conditional({LocksRedisUrl.RedisIsNotChosen.class, MySqlLockAutoConfiguration.PostgresIsNotMeant.class})
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties({MySqlLockProperties.class, ReactiveLockProperties.class})
@@ -51,6 +52,7 @@ public final class MySqlLockAutoConfiguration {
 
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
+    @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
     MySqlLockBackend lockBackend(ConnectionFactory pool, MySqlLockProperties properties, ReactiveLockProperties all) {
         MySqlLockBackend backend =

@@ -16,12 +16,13 @@ import org.springframework.boot.context.properties.EnableConfigurationProperties
 import org.springframework.boot.sql.init.dependency.DependsOnDatabaseInitialization;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
+import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
 
 /**
  * Auto-configuration of locks in the application's PostgreSQL, if {@code reactive-lock-postgresql} is on the class
- * path. It takes precedence over the starter's Redis backend, unless {@code reactive-lock.redis.url} is set. It backs
+ * path. It takes precedence over the starter's Redis backend, unless the properties choose Redis. It backs
  * off if the application defines a {@link LockBackend} or a {@link LockClient}.
  */
 @AutoConfiguration(
@@ -32,7 +33,7 @@ import org.springframework.context.annotation.ImportRuntimeHints;
         })
 @ConditionalOnClass({PostgresLockBackend.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@Conditional(LocksRedisUrl.IsUnset.class)
+@Conditional(LocksRedisUrl.RedisIsNotChosen.class)
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties({PostgresLockProperties.class, ReactiveLockProperties.class})
@@ -43,6 +44,7 @@ public final class PostgresLockAutoConfiguration {
 
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
+    @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
     PostgresLockBackend lockBackend(
             ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all) {

@@ -38,6 +38,8 @@ import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Role;
 import org.springframework.core.env.Environment;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * Auto-configuration of a {@link LockClient} on the available {@link LockBackend}, and of {@link LockProfiles}. Closing
@@ -57,6 +59,8 @@ import reactor.core.publisher.Mono;
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(ReactiveLockProperties.class)
 public final class ReactiveLockAutoConfiguration {
+    private static final Logger LOG = Loggers.getLogger(ReactiveLockAutoConfiguration.class);
+
     ReactiveLockAutoConfiguration() {}
 
     @Bean
@@ -84,8 +88,24 @@ public final class ReactiveLockAutoConfiguration {
             beans.registerDependentBean(name, "lockClient");
         }
         LockBackend store = backend.getIfAvailable(() -> missing.getObject().backend());
+        logStore(beans, store);
         return customized(
                 LockClient.create(store, options), customizers.orderedStream().toList());
+    }
+
+    /** Instances with different stores do not exclude each other, and one added dependency can change the store. */
+    private static void logStore(ConfigurableListableBeanFactory beans, LockBackend store) {
+        for (String name : beans.getBeanNamesForType(LockBackend.class, false, false)) {
+            if (store.equals(beans.getSingleton(name))) {
+                String description = beans.containsBeanDefinition(name)
+                        ? beans.getBeanDefinition(name).getDescription()
+                        : null;
+                LOG.info(
+                        "The store of the locks is {} ({})",
+                        description == null ? "the bean '" + name + "'" : description,
+                        store.getClass().getSimpleName());
+            }
+        }
     }
 
     @Bean

@@ -12,7 +12,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Properties of the locks. {@code LockClientOptions}, {@code LockRequest} and {@code RedisLockBackend} validate their
  * ranges.
  *
- * @param store Store of the locks, if it is not the Redis or the database of the application.
+ * @param store Store of the locks. By default, the class path decides between the application's database and its
+ *     Redis.
  * @param keyPrefix Prefix of all Redis keys and channels: 1 to 64 letters, digits and '. _ : -'. Services with the same
  *     prefix share lock names.
  * @param initializeSchema When to create the tables and routines of the locks and the guard.
@@ -42,12 +43,14 @@ record ReactiveLockProperties(
         keyPrefix = keyPrefix.isEmpty() ? DEFAULT_KEY_PREFIX : keyPrefix;
     }
 
-    /** The stores that only a property selects. */
+    /** The stores that a property selects. */
     enum Store {
         /** Keeps the locks in this process, where they exclude no other. For tests and development. */
         MEMORY,
         /** Keeps each lock in a Lease of the cluster. Needs 'reactive-lock-kubernetes'. */
-        KUBERNETES
+        KUBERNETES,
+        /** Keeps the locks in the application's Redis, even if its database could. Needs 'reactive-lock-redis'. */
+        REDIS
     }
 
     /** Modes for connecting at startup. */

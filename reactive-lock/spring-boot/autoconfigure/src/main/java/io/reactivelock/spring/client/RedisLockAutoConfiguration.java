@@ -7,6 +7,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.ReactiveLockProperties.Redis;
 import io.reactivelock.spring.client.ReactiveLockProperties.Replicas;
 import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.redis.ApplicationRedis;
 import io.reactivelock.spring.internal.redis.LockRedisClient;
 import io.reactivelock.spring.internal.redis.LocksRedisUrl;
@@ -20,6 +21,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -27,6 +29,7 @@ import org.springframework.context.annotation.Condition;
 import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
@@ -50,6 +53,17 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 @ImportRuntimeHints(ReactiveLockAutoConfiguration.ScriptHints.class)
 public final class RedisLockAutoConfiguration {
     RedisLockAutoConfiguration() {}
+
+    /** Spring reads this method after the nested classes, so it applies only if neither of them has found a Redis. */
+    @Bean
+    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "redis")
+    @ConditionalOnMissingBean
+    LockBackend missingRedisLockBackend() {
+        throw new StartupException(
+                "reactive-lock.store is redis, but the application has no Redis connection factory.",
+                "Add the dependency org.springframework.boot:spring-boot-starter-data-redis and set"
+                        + " spring.data.redis.url, or set reactive-lock.redis.url=redis://HOST:6379.");
+    }
 
     private static RedisLockBackend configured(RedisLockBackend backend, ReactiveLockProperties properties) {
         Redis redis = properties.redis();
@@ -82,6 +96,7 @@ public final class RedisLockAutoConfiguration {
     @Conditional(LocksRedisUrl.IsSet.class)
     static class ByUrl {
         @Bean
+        @Description("the Redis of reactive-lock.redis.url")
         RedisLockBackend lockBackend(ReactiveLockProperties properties) {
             String url = String.valueOf(properties.redis().url());
             return configured(RedisLockBackend.create(LocksRedisUrl.parse(url)), properties);
@@ -112,6 +127,7 @@ public final class RedisLockAutoConfiguration {
         }
 
         @Bean
+        @Description("the application's Redis")
         RedisLockBackend lockBackend(LockRedisClient client, ReactiveLockProperties properties) {
             return configured(client.backend(), properties);
         }

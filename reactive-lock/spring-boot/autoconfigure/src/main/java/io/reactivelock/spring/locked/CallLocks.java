@@ -36,7 +36,8 @@ final class CallLocks<S> {
 
         private Iterator<String> names(ProxyMethodInvocation call, BeanResolver beans) {
             return isForEach
-                    ? name.nameOfEach(call.getThis(), call.getArguments(), beans).iterator()
+                    ? name.nameOfEach(call.getThis(), call.getArguments(), beans)
+                            .iterator()
                     : List.of(oneName(call, beans)).iterator();
         }
 
@@ -68,8 +69,8 @@ final class CallLocks<S> {
             }
         }
         if (byName.isEmpty()) {
-            throw new IllegalArgumentException("the collection in " + locks.get(0).name()
-                    + " is empty, so the call has no lock; pass an element, or skip the call");
+            throw new IllegalArgumentException("the collection in "
+                    + locks.get(0).name() + " is empty, so the call has no lock; pass an element, or skip the call");
         }
         return List.copyOf(byName.values());
     }

@@ -40,7 +40,8 @@ import org.springframework.util.StringUtils;
 
 /** A lock name template with SpEL expressions. */
 final class LockNameTemplate {
-    static final String ONE_COLLECTION = "each = true needs exactly one expression that yields a collection or an array";
+    static final String ONE_COLLECTION =
+            "each = true needs exactly one expression that yields a collection or an array";
 
     private static final SpelExpressionParser PARSER = new SpelExpressionParser();
     private static final Pattern VARIABLE = Pattern.compile("#\\w+");

@@ -213,8 +213,8 @@ class OptionalLibrariesTest {
     @Test
     @DisplayName("a blocking method runs with Spring's support for MyBatis and JPA, but without those libraries")
     void locksWithoutTheLibrariesBehindSpringsSupport() {
-        HidingClassLoader loader = new HidingClassLoader(
-                List.of("org.apache.ibatis.", "jakarta.persistence.", "org.hibernate."));
+        HidingClassLoader loader =
+                new HidingClassLoader(List.of("org.apache.ibatis.", "jakarta.persistence.", "org.hibernate."));
         application(loader)
                 .withBean(LockBackend.class, InMemoryLockBackend::create)
                 .withBean("shop", ClassUtils.resolveClassName(BlockingShop.class.getName(), loader))

@@ -109,9 +109,13 @@ class LockNameTemplateFuzzTest {
     private String name(String text, String id) {
         LockNameTemplate template = LockNameTemplate.parse(text, method);
         template.mistake().ifPresent(warning -> assertThat(warning).hasSizeLessThan(LONGEST_MESSAGE));
-        return template.name("shop", new @Nullable Object[] {id, 7, Map.of("k", "v"), null}, (context, bean) -> {
-            throw new AccessException("no bean '" + bean + "'");
-        }, () -> {});
+        return template.name(
+                "shop",
+                new @Nullable Object[] {id, 7, Map.of("k", "v"), null},
+                (context, bean) -> {
+                    throw new AccessException("no bean '" + bean + "'");
+                },
+                () -> {});
     }
 
     private String pick(List<String> pieces) {

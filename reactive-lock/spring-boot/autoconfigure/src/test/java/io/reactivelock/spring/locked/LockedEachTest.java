@@ -80,8 +80,10 @@ class LockedEachTest {
     }
 
     private static Lease hold(ApplicationContext context, String name) {
-        LockRequest request = LockRequest.of(name).leaseTime(Duration.ofMinutes(10)).waitTime(PATIENCE);
-        return Objects.requireNonNull(context.getBean(LockClient.class).acquire(request).block(PATIENCE));
+        LockRequest request =
+                LockRequest.of(name).leaseTime(Duration.ofMinutes(10)).waitTime(PATIENCE);
+        return Objects.requireNonNull(
+                context.getBean(LockClient.class).acquire(request).block(PATIENCE));
     }
 
     @Test
@@ -90,7 +92,8 @@ class LockedEachTest {
             Shop bean = context.getBean(Shop.class);
 
             bean.blocking(new int[] {2, 1, 2}, () -> bean.skip("2", "1").orElseThrow());
-            bean.reactive(List.of("d", "c", "d"), bean.reactive(List.of("c"), Mono.empty())).block(PATIENCE);
+            bean.reactive(List.of("d", "c", "d"), bean.reactive(List.of("c"), Mono.empty()))
+                    .block(PATIENCE);
             bean.order("north", List.of(new Line(7)));
             bean.order("north", List.of());
 
@@ -121,7 +124,8 @@ class LockedEachTest {
             InMemoryLockBackend backend = context.getBean(InMemoryLockBackend.class);
             Mono<Object> pause = Mono.never().doOnSubscribe(started -> backend.endLease("item:b"));
 
-            assertThatThrownBy(() -> bean.reactive(List.of("a", "b", "c"), pause).block(PATIENCE))
+            assertThatThrownBy(
+                            () -> bean.reactive(List.of("a", "b", "c"), pause).block(PATIENCE))
                     .isInstanceOf(LeaseLostException.class)
                     .hasMessageContaining("item:b");
             assertThatThrownBy(() -> bean.blocking(List.of("a", "b", "c"), () -> {
@@ -154,9 +158,11 @@ class LockedEachTest {
                     .withMessageContaining("Line has no fixed text; name its fields");
             assertThat(events(context)).isEmpty();
 
-            assertThat(bean.blocking(most, () -> HeldLock.current("item:0").isPresent())).isEqualTo(true);
+            assertThat(bean.blocking(most, () -> HeldLock.current("item:0").isPresent()))
+                    .isEqualTo(true);
             assertThat(bean.reactive(most, Mono.just("ran")).block(PATIENCE)).isEqualTo("ran");
-            assertThat(bean.blocking(Collections.nCopies(1_000, "a"), () -> "ran")).isEqualTo("ran");
+            assertThat(bean.blocking(Collections.nCopies(1_000, "a"), () -> "ran"))
+                    .isEqualTo("ran");
             assertThat(events(context)).hasSize(2 * CallLocks.MOST + 1);
         });
     }

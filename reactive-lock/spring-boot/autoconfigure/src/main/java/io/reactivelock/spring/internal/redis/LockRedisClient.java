@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
@@ -22,6 +23,8 @@ import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfigu
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.util.ReflectionUtils;
 import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * The Redis client for the locks, with the settings of the application's connection factory. It is a separate bean, so
@@ -32,6 +35,8 @@ import reactor.core.publisher.Mono;
  * and a subclass may create clients differently. The method for this is protected, so it is called by reflection.
  */
 public final class LockRedisClient {
+    private static final Logger LOG = Loggers.getLogger(LockRedisClient.class);
+
     /** Shorter than Lettuce's default, so that a waiting acquire finds a new master sooner. */
     private static final Duration TOPOLOGY_REFRESH = Duration.ofSeconds(1);
 
@@ -44,6 +49,10 @@ public final class LockRedisClient {
     private final AbstractRedisClient client;
 
     public LockRedisClient(LettuceConnectionFactory factory) {
+        if (factory instanceof ScopedObject) {
+            LOG.warn("The locks keep the address and the login that the Redis connection factory has now, also after a"
+                    + " refresh of its scope. To rotate the login, give the factory a RedisCredentialsProviderFactory");
+        }
         client = createClient(factory);
     }
 

@@ -31,6 +31,16 @@ public final class LocksRedisUrl {
         }
     }
 
+    /** Matches unless this property or {@code reactive-lock.store} puts the locks into Redis. */
+    public static final class RedisIsNotChosen extends SpringBootCondition {
+        @Override
+        public ConditionOutcome getMatchOutcome(ConditionContext context, AnnotatedTypeMetadata metadata) {
+            return "redis".equalsIgnoreCase(context.getEnvironment().getProperty("reactive-lock.store"))
+                    ? ConditionOutcome.noMatch("reactive-lock.store is redis")
+                    : outcome(context, false);
+        }
+    }
+
     private static ConditionOutcome outcome(ConditionContext context, boolean wanted) {
         boolean set = StringUtils.hasText(context.getEnvironment().getProperty(PROPERTY));
         ConditionMessage message =

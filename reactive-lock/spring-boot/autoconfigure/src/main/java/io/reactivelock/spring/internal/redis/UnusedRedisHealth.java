@@ -21,7 +21,13 @@ import org.springframework.util.ReflectionUtils;
  */
 public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environment environment)
         implements SmartInitializingSingleton {
-    private static final String FACTORY = "redisConnectionFactory";
+    /** Boot's connection factory has another name with virtual threads. */
+    private static final List<String> FACTORIES =
+            List.of("redisConnectionFactory", "redisConnectionFactoryVirtualThreads");
+
+    /** Other keys, such as {@code repositories.enabled=false}, do not mean that the application has a server. */
+    private static final List<String> ADDRESSES =
+            List.of("url", "host", "port", "sentinel", "cluster", "masterreplica");
 
     /** Boot 3 and Boot 4 have different types for their registries, with the same names. */
     private static final List<String> REGISTRIES =
@@ -34,7 +40,8 @@ public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environme
 
     @Override
     public void afterSingletonsInstantiated() {
-        if (!beans.containsBean(FACTORY) || isConfigured() || isUsed()) {
+        List<String> factories = FACTORIES.stream().filter(beans::containsBean).toList();
+        if (factories.isEmpty() || isConfigured() || factories.stream().anyMatch(this::isUsed)) {
             return;
         }
         for (String name : REGISTRIES) {
@@ -55,15 +62,21 @@ public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environme
     }
 
     private boolean isConfigured() {
-        Binder binder = Binder.get(environment);
-        return Stream.of("spring.data.redis", "management.health.redis")
-                .anyMatch(prefix -> binder.bind(prefix, Bindable.mapOf(String.class, Object.class))
-                        .isBound());
+        return isSet("management.health.redis")
+                || ADDRESSES.stream().anyMatch(key -> isSet("spring.data.redis." + key));
     }
 
-    private boolean isUsed() {
+    /** Tells whether a property, or any property below it, has a value. */
+    private boolean isSet(String name) {
+        return environment.containsProperty(name)
+                || Binder.get(environment)
+                        .bind(name, Bindable.mapOf(String.class, Object.class))
+                        .isBound();
+    }
+
+    private boolean isUsed(String factory) {
         boolean holdsLocks = beans.containsBean("lockRedisClient") && LockUse.ofLocks(beans);
-        return holdsLocks || !isOfSpring(FACTORY) || hasForeignUser(FACTORY, new HashSet<>());
+        return holdsLocks || !isOfSpring(factory) || hasForeignUser(factory, new HashSet<>());
     }
 
     /** Follows Boot's templates for Redis, but not its indicators, which end in the application's endpoints. */
