@@ -117,7 +117,8 @@ enum Accepted {
             "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream, and a"
                     + " savepoint begins a transaction. In that state, your `commit()`, `rollback()` or"
                     + " `setAutoCommit(true)` reaches the server, where the bare driver would ignore the call or"
-                    + " throw. Connector/J with `useLocalTransactionState` also sends these calls after an error."
+                    + " throw. Connector/J with `useLocalTransactionState` also sends these calls after an error,"
+                    + " and MariaDB's driver behind an open cursor."
                     + " This matters only if your code relies on such a call having no effect.",
             "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),
     AUTO_COMMIT_AS_TEXT(
@@ -129,7 +130,8 @@ enum Accepted {
             Effect.OTHER_MODE,
             "Without auto-commit, a statement begins the transaction even if it fails before it reaches a table. On"
                     + " MySQL and MariaDB, so does the start of a procedure. The isolation level and the read-only mode"
-                    + " of that transaction are then fixed, and an attempt to change them fails.",
+                    + " of that transaction are then fixed, and an attempt to change them fails. A statement that the"
+                    + " guard refuses can fix them too.",
             "The guard's check needs a transaction."),
     PENDING_MODE(
             Effect.OTHER_MODE,
@@ -139,7 +141,13 @@ enum Accepted {
                     + " transaction of an R2DBC connection that was lent without auto-commit. The setting ends with its"
                     + " transaction, also where the server or the driver would keep it after `setAutoCommit(true)`."
                     + " Set it directly before the first statement of the transaction that needs it.",
-            "The guard's check needs a transaction, which uses up an earlier setting.");
+            "The guard's check needs a transaction, which uses up an earlier setting."),
+    REPORTED_LEVEL(
+            Effect.OTHER_MODE,
+            "On R2DBC, `getTransactionIsolationLevel()` can go on reporting the level of a transaction that a text has"
+                    + " ended, or whose commit has failed. The server uses the right level.",
+            "Only the driver's own commit or rollback resets that answer, and the driver skips both if no transaction"
+                    + " is open.");
 
     /** The way in which the contract lets a call differ. */
     enum Effect {

@@ -6,6 +6,7 @@ import io.reactivelock.generated.connections.Call.Trait;
 import io.reactivelock.generated.connections.Sequence.Step;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -15,6 +16,8 @@ import java.util.stream.Stream;
  * @param outcomes the outcomes under the valid lease
  */
 record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, Finding finding) {
+    private static final Pattern ENDING_TEXT = Pattern.compile("\\b(COMMIT|ROLLBACK)\\b");
+
     /** Returns the entry of the list by which a call can have caused the finding. */
     Optional<Accepted> metBy(int index) {
         if (call(index).has(Trait.NEEDS_AUTO_COMMIT) && getsHiddenTransaction(index)) {
@@ -29,7 +32,7 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         if (setsModeAfterFailure(index)) {
             return Optional.of(Accepted.EARLY_BEGIN);
         }
-        return setsLevelOfFailedCommit(index) ? Optional.of(Accepted.PENDING_MODE) : Optional.empty();
+        return setsLevelThatDriverKeeps(index) ? Optional.of(Accepted.REPORTED_LEVEL) : Optional.empty();
     }
 
     /** Tells whether the bare driver drops a commit or a rollback, which the guard carries out as the program asks. */
@@ -37,7 +40,7 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         return call(index).accepted() == Accepted.AUTO_COMMIT_AFTER_BEGIN
                 && call(index).topic() == Topic.TRANSACTIONS
                 && failure(index) == null
-                && isSkippedAfterError(index);
+                && isSkippedByDriver(index);
     }
 
     private boolean getsHiddenTransaction(int index) {
@@ -55,18 +58,24 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         boolean lacksSavepoint = topic == Topic.SAVEPOINTS && !call(index).has(Trait.OPENS) && !followsBegin(index);
         return (topic == Topic.MODES || topic == Topic.ISOLATION || lacksSavepoint)
                 && failsItself(index)
-                && isManual(index)
-                && sameSide(index, 0, index).anyMatch(earlier -> failure(earlier) != null);
+                && sameSide(index, 0, index)
+                        .anyMatch(earlier -> isManual(index)
+                                ? failure(earlier) != null
+                                : outcomes.get(earlier).isRefusal() && followsBegin(earlier));
     }
 
-    /** r2dbc-postgresql goes on reporting the level of a transaction whose commit has failed. */
-    private boolean setsLevelOfFailedCommit(int index) {
+    /** An R2DBC driver goes on reporting the level of a transaction that has ended without its own commit. */
+    private boolean setsLevelThatDriverKeeps(int index) {
         boolean showsLevel = finding.kind().equals(Judge.OTHER_STATE)
                 || finding.kind().equals(Outcome.OTHER_VALUES + Topic.ISOLATION);
         return call(index).topic() == Topic.ISOLATION
                 && showsLevel
+                && sequence.setup() instanceof R2dbcSetup
                 && sameSide(index, index, size())
-                        .anyMatch(later -> call(later).has(Trait.COMMITS) && failure(later) instanceof R2dbcException);
+                        .anyMatch(
+                                later -> ENDING_TEXT.matcher(call(later).name()).find()
+                                        || (call(later).has(Trait.COMMITS)
+                                                && failure(later) instanceof R2dbcException));
     }
 
     /** Tells whether a call is in the situation that its entry in the list describes. */
@@ -89,7 +98,7 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
             default ->
                 call(index).topic() == Topic.SAVEPOINTS
                         ? isManual(index)
-                        : (followsBegin(index) && differsItself(index)) || isSkippedAfterError(index);
+                        : (followsBegin(index) && differsItself(index)) || isSkippedByDriver(index);
         };
     }
 
@@ -126,9 +135,13 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         return outcomes.get(index).failure();
     }
 
-    private boolean isSkippedAfterError(int index) {
-        return sequence.setup().forgetsTransactionAtError()
-                && outcomes.stream().limit(index).anyMatch(outcome -> outcome.failure() != null);
+    /** MariaDB's driver learns of a transaction only at the end of the result that has begun it. */
+    private boolean isSkippedByDriver(int index) {
+        boolean followsCursor = call(index).topic() == Topic.TRANSACTIONS
+                && ofSameSide(index, 0, index).anyMatch(call -> call.topic() == Topic.CURSORS && call.has(Trait.OPENS));
+        return followsCursor
+                || (sequence.setup().forgetsTransactionAtError()
+                        && outcomes.stream().limit(index).anyMatch(outcome -> outcome.failure() != null));
     }
 
     private Stream<Call<S>> ofSameSide(int index, int from, int to) {
