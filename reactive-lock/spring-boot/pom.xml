@@ -25,6 +25,7 @@
     <mybatis.version>3.6.0</mybatis.version>
     <mybatis-spring.version>4.1.0</mybatis-spring.version>
     <datasource-proxy.version>1.11.0</datasource-proxy.version>
+    <dynamic-datasource.version>4.5.0</dynamic-datasource.version>
   </properties>
 
   <dependencyManagement>

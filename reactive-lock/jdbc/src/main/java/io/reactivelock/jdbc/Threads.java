@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import io.reactivelock.sql.internal.pools.SqlFirewall;
 import java.sql.SQLException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -38,7 +39,7 @@ final class Threads {
                 T result = call.call();
                 signal = () -> sink.success(result);
             } catch (SQLException e) {
-                signal = () -> sink.error(new JdbcFailure(e));
+                signal = () -> sink.error(new JdbcFailure(SqlFirewall.explained(e)));
             } catch (RuntimeException | LinkageError e) {
                 signal = () -> sink.error(e);
             }

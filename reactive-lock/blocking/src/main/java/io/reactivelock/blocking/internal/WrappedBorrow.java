@@ -1,5 +1,7 @@
 package io.reactivelock.blocking.internal;
 
+import java.sql.Connection;
+import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,15 @@ public final class WrappedBorrow implements AutoCloseable {
         if (borrow != null) {
             borrow.isServed = true;
             PoolKeys.addWrapper(pool, borrow.wrapper);
+        }
+    }
+
+    /** Tells whether a fence lies below a connection, as when a wrapper lends one that it has kept. */
+    public static boolean isFenced(Connection connection) {
+        try {
+            return connection.isWrapperFor(WrappedBorrow.class);
+        } catch (SQLException | UnsupportedOperationException noAnswer) {
+            return false;
         }
     }
 

@@ -3,9 +3,11 @@ package io.reactivelock.spring.actuate;
 import io.reactivelock.LockClient;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.pools.PoolReport;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
@@ -36,6 +38,23 @@ record LockHealth(
         }
         details.put("heldLeases", activity.heldCount());
         details.put("waiters", activity.waitingCount());
+        beans.getBeanProvider(PoolReport.class).ifAvailable(report -> addUnfenced(report, details));
         return details;
+    }
+
+    /** These details leave the status up, because a restart would not help, and the application may be correct. */
+    private static void addUnfenced(PoolReport report, Map<String, Object> details) {
+        Map<String, String> pools = new TreeMap<>();
+        report.lines().stream()
+                .filter(line -> !line.state().isHarmless())
+                .forEach(line -> pools.put(line.name(), line.explanation()));
+        Map<String, String> methods = new TreeMap<>();
+        report.unfencedMethods().forEach(method -> methods.put(method.name(), method.explanation()));
+        if (!pools.isEmpty()) {
+            details.put("unfencedPools", pools);
+        }
+        if (!methods.isEmpty()) {
+            details.put("unfencedMethods", methods);
+        }
     }
 }

@@ -63,7 +63,8 @@ final class LocksEndpoint {
             List<WaitingDescriptor> waiting,
             List<GroupSummary> groups,
             int maxWaiters,
-            List<PoolReport.Line> pools)
+            List<PoolReport.Line> pools,
+            List<PoolReport.UnfencedMethod> unfencedMethods)
             implements OperationResponseBody {}
 
     /** The leases and waiters of one lock name. */
@@ -95,7 +96,8 @@ final class LocksEndpoint {
                         .toList(),
                 activity.groups(),
                 locks.options().maxWaiters(),
-                pools.lines());
+                pools.lines(),
+                pools.unfencedMethods());
     }
 
     /** {@return the lock, or null if its name is masked, or this process neither holds nor waits for it} */

@@ -33,9 +33,12 @@ final class MissingStore implements SmartInitializingSingleton {
 
     @Override
     public void afterSingletonsInstantiated() {
-        StartupException found = reason;
-        if (found != null && LockUse.ofLocks(beans)) {
-            throw found;
+        if (LockUse.ofLocks(beans)) {
+            beans.getBeansOfType(LockBackend.class, false, false); // a lazy backend has not looked at its database yet
+            StartupException found = reason;
+            if (found != null) {
+                throw found;
+            }
         }
     }
 

@@ -59,7 +59,7 @@ final class PoolStartUp implements SmartInitializingSingleton, ApplicationListen
     public void afterSingletonsInstantiated() {
         pools.start(beans.getBean(FencingGuardProperties.class).options(), this::setUp);
         if (LockUse.ofFence(beans)) {
-            drivers().forEach(PoolPostProcessor::findOthers);
+            pools.use(beans);
             forFirstPools(pools::setUp);
         }
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.internal;
 
+import io.reactivelock.spring.internal.pools.Definitions;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.regex.Pattern;
@@ -49,14 +50,21 @@ public final class LockUse {
         return beans.getBeansOfType(Methods.class, false, false).values().stream();
     }
 
-    /** Tells whether the application defines a bean of a type, or has a bean that needs one. */
-    private static boolean isInjected(ConfigurableListableBeanFactory beans, String type) {
+    /** Tells whether the application defines a bean of a type, or has a bean that needs one, even a lazy bean. */
+    private static boolean isInjected(ConfigurableListableBeanFactory beans, String typeName) {
         ClassLoader loader = beans.getBeanClassLoader();
-        return ClassUtils.isPresent(type, loader)
-                && Stream.of(beans.getBeanNamesForType(ClassUtils.resolveClassName(type, loader), true, false))
-                        .flatMap(name -> Stream.concat(Stream.of(name), Stream.of(beans.getDependentBeans(name))))
-                        .anyMatch(name ->
-                                !OF_STARTER.matcher(definer(beans, name)).matches());
+        if (!ClassUtils.isPresent(typeName, loader)) {
+            return false;
+        }
+        Class<?> type = ClassUtils.resolveClassName(typeName, loader);
+        List<String> names = List.of(beans.getBeanNamesForType(type, true, false));
+        Stream<String> created =
+                names.stream().flatMap(name -> Stream.concat(Stream.of(name), Stream.of(beans.getDependentBeans(name))));
+        Stream<String> lazy = Stream.of(beans.getBeanDefinitionNames())
+                .filter(name -> !beans.containsSingleton(name) && Definitions.injects(beans, name, type::isAssignableFrom));
+        return !names.isEmpty()
+                && Stream.concat(created, lazy)
+                        .anyMatch(name -> !OF_STARTER.matcher(definer(beans, name)).matches());
     }
 
     /** Returns the name of the class whose method defines a bean, or an empty text. */

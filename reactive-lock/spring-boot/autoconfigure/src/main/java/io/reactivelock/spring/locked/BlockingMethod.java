@@ -18,6 +18,7 @@ record BlockingMethod(
         BlockingResult result,
         List<MethodLock<BlockingScope>> locks,
         BeanResolver beans,
+        MethodFence fence,
         @Nullable ThreadTransactions transactions)
         implements LockedMethod {
     @Override
@@ -33,13 +34,15 @@ record BlockingMethod(
             return wanted.scope(held).run(wanted.request(held), lease -> run(call, wanted, held + 1));
         }
         if (transactions == null) {
-            return result.proceed(call);
+            return fence.run(() -> result.proceed(call));
         }
         ThreadTransactions.endAdmission();
         try {
-            Optional<Object> value = result.proceed(call);
-            OrmSessions.flushBeforeRelease();
-            return value;
+            return fence.run(() -> {
+                Optional<Object> value = result.proceed(call);
+                OrmSessions.flushBeforeRelease();
+                return value;
+            });
         } finally {
             if (ThreadLeases.all().size() == wanted.size()) { // the outer code of a re-entry may still use them
                 OrmSessions.returnConnections();

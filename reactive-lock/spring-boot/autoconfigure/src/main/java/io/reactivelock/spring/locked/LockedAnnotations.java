@@ -1,12 +1,15 @@
 package io.reactivelock.spring.locked;
 
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.pools.Definitions;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotationUtils;
 import org.springframework.core.annotation.MergedAnnotation;
@@ -16,7 +19,7 @@ import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** Lookup of {@link Locked} annotations. It uses no beans, so it also works during AOT processing. */
+/** Lookup of {@link Locked} annotations. It creates no beans, so it also works during AOT processing. */
 final class LockedAnnotations {
     private LockedAnnotations() {}
 
@@ -30,6 +33,11 @@ final class LockedAnnotations {
                 ? MethodIntrospector.selectMethods(
                         userClass, (Method method) -> !find(method, userClass).isEmpty())
                 : Set.of();
+    }
+
+    /** {@return the class of each bean that has annotated methods and does not exist yet, by the bean's name} */
+    static Map<String, Class<?>> uncreated(ConfigurableListableBeanFactory beans) {
+        return Definitions.uncreated(beans, type -> !methods(type).isEmpty());
     }
 
     /**

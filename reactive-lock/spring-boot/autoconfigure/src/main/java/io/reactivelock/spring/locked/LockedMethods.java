@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -24,8 +25,9 @@ import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.convert.DurationStyle;
 import org.springframework.context.expression.BeanFactoryResolver;
 import org.springframework.core.MethodClassKey;
@@ -39,21 +41,24 @@ import reactor.util.Loggers;
  * Parser and cache of {@link Locked} methods. It looks up beans lazily, because its advisor is created before other
  * beans.
  */
-final class LockedMethods implements LockUse.Methods {
+final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
     private static final String JOINED = "the lock name joins a collection into one lock, so calls that share only some"
             + " elements do not exclude each other; add each = true to lock each element. If the elements form one key,"
             + " join them yourself, as in #{T(String).join(',', #parts)}";
 
-    private final ConfigurableBeanFactory beans;
+    private final ConfigurableListableBeanFactory beans;
+    private final FenceCoverage coverage;
+    private final AtomicBoolean hasReadDefinitions = new AtomicBoolean();
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
     private final @Nullable ThreadTransactions ofThreads;
     private final @Nullable ChainTransactions ofChains;
     private volatile boolean hasFenced;
 
-    LockedMethods(ConfigurableBeanFactory beans) {
+    LockedMethods(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
+        this.coverage = new FenceCoverage(beans);
         this.ofThreads =
                 OptionalClasses.TRANSACTIONS && OptionalClasses.BLOCKING ? new ThreadTransactions(beans) : null;
         this.ofChains = OptionalClasses.TRANSACTIONS ? new ChainTransactions(beans) : null;
@@ -61,12 +66,29 @@ final class LockedMethods implements LockUse.Methods {
 
     @Override
     public boolean hasAny() {
+        readDefinitions();
         return !methods.isEmpty();
     }
 
     @Override
     public boolean hasFenced() {
+        readDefinitions();
         return hasFenced;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        readDefinitions();
+        coverage.start();
+    }
+
+    /** Reads the methods of lazy beans, so that the start decides as it would if they existed. */
+    private void readDefinitions() {
+        if (hasReadDefinitions.compareAndSet(false, true)) {
+            LockedAnnotations.uncreated(beans)
+                    .values()
+                    .forEach(type -> LockedAnnotations.methods(type).forEach(method -> get(method, type)));
+        }
     }
 
     /** Intercepts a call, and runs it under its locks, or returns a publisher that does so. */
@@ -110,6 +132,7 @@ final class LockedMethods implements LockUse.Methods {
                             .map(each -> lock(each, method, locks -> BlockingScope.of(each, beans)))
                             .toList(),
                     resolver,
+                    coverage.of(method, targetClass, annotations),
                     ofThreads);
         }
         return new ReactiveMethod(
@@ -118,6 +141,7 @@ final class LockedMethods implements LockUse.Methods {
                         .map(each -> lock(each, method, locks -> LockScope.of(each, locks, beans)))
                         .toList(),
                 resolver,
+                coverage.of(method, targetClass, annotations),
                 ofChains);
     }
 

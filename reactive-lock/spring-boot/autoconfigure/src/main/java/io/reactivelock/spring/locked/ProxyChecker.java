@@ -3,6 +3,7 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.spring.LeaderOnly;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
+import java.lang.reflect.Proxy;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -11,12 +12,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
+import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.framework.AopInfrastructureBean;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.aop.framework.autoproxy.AbstractAutoProxyCreator;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanFactoryPostProcessor;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -36,9 +39,10 @@ import org.springframework.util.ClassUtils;
  * <p>A bean in a circular reference has a proxy, and other beans use it. Post-processors, however, receive the target
  * object and call its scheduled methods and listeners directly. Only these methods are rejected.
  */
-final class ProxyChecker implements BeanPostProcessor {
+final class ProxyChecker implements BeanPostProcessor, SmartInitializingSingleton {
     private final ConfigurableListableBeanFactory beans;
     private final Map<Class<?>, Set<AdvisedMethod>> known = new ConcurrentHashMap<>();
+    private final InterfaceProxies interfaces = new InterfaceProxies();
 
     ProxyChecker(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -54,7 +58,39 @@ final class ProxyChecker implements BeanPostProcessor {
                 method.requireAdvice(beans.getBeanClassLoader());
             }
         }
+        checkInterfaces(bean);
         return bean;
+    }
+
+    private void checkInterfaces(@Nullable Object bean) {
+        if (bean instanceof Advised proxy && AopUtils.isJdkDynamicProxy(proxy) && AdvisedAnnotation.LOCKED.isObeyedBy(proxy, beans)) {
+            interfaces.check(ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(proxy)), proxy.getClass());
+        }
+    }
+
+    /** Checks the lazy beans against the proxies that Spring will give them. An interface tells too little about its bean. */
+    @Override
+    public void afterSingletonsInstantiated() {
+        if (!(beans.getSingleton(AopConfigUtils.AUTO_PROXY_CREATOR_BEAN_NAME) instanceof AbstractAutoProxyCreator creator)) {
+            return;
+        }
+        LockedAnnotations.uncreated(beans).forEach((name, type) -> {
+            if (!Modifier.isAbstract(type.getModifiers()) && !Proxy.isProxyClass(type)) {
+                checkDefinition(name, type, creator.determineBeanType(type, name));
+            }
+        });
+    }
+
+    private void checkDefinition(String beanName, Class<?> userClass, Class<?> proxyClass) {
+        if (Proxy.isProxyClass(proxyClass)) {
+            interfaces.check(userClass, proxyClass);
+            return;
+        }
+        for (Method locked : LockedAnnotations.methods(userClass)) {
+            AdvisedMethod method = new AdvisedMethod(AdvisedAnnotation.LOCKED, locked, userClass);
+            method.requireNoCallback(beanName, beans);
+            method.requireOverridableIn(proxyClass);
+        }
     }
 
     private void check(AdvisedMethod method, Object bean, String beanName) {
@@ -72,6 +108,7 @@ final class ProxyChecker implements BeanPostProcessor {
                     "Move the method to a separate bean.");
         }
         method.requireNoPostProcessor(beanName);
+        checkInterfaces(beans.getSingleton(beanName));
     }
 
     /**

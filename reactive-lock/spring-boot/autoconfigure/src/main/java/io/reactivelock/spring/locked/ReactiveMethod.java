@@ -19,6 +19,7 @@ record ReactiveMethod(
         ResultType result,
         List<MethodLock<LockScope>> locks,
         BeanResolver beans,
+        MethodFence fence,
         @Nullable ChainTransactions transactions)
         implements LockedMethod {
     @Override
@@ -61,7 +62,7 @@ record ReactiveMethod(
 
     private Mono<Object> proceedOne(ProxyMethodInvocation call) {
         try {
-            return result.one(LockedMethod.proceed(call));
+            return fence.one(result.one(LockedMethod.proceed(call)));
         } catch (Throwable e) {
             return Mono.error(e);
         }
@@ -69,7 +70,7 @@ record ReactiveMethod(
 
     private Flux<Object> proceedMany(ProxyMethodInvocation call) {
         try {
-            return result.many(LockedMethod.proceed(call));
+            return fence.many(result.many(LockedMethod.proceed(call)));
         } catch (Throwable e) {
             return Flux.error(e);
         }

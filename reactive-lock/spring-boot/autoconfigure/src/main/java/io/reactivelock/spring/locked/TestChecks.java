@@ -7,11 +7,16 @@ import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.sql.internal.pools.PoolTwin;
 import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.util.Map;
 import java.util.Optional;
+import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.InfrastructureProxy;
+import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.ConnectionHolder;
 import org.springframework.jdbc.datasource.DataSourceUtils;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -34,7 +39,7 @@ final class TestChecks {
     static LockRequest above(LockRequest request, FencingGuard guard) {
         return HeldLock.current(request.name()).isPresent()
                 ? request
-                : request.tokenAbove(BlockingCalls.awaitUninterruptibly(guard.highestToken(request.name()))
+                : request.tokenAbove(BlockingCalls.awaitUninterruptibly(besidePool(guard).highestToken(request.name()))
                         .map(FencingToken::value)
                         .orElse(0L));
     }
@@ -42,8 +47,9 @@ final class TestChecks {
     static Work<Optional<Object>, Throwable> before(Work<Optional<Object>, Throwable> work, FencingGuard guard) {
         return lease -> {
             // The check needs a fence. A later advance would wait for the test's transaction, so the check raises it.
-            BlockingCalls.awaitUninterruptibly(guard.highestToken(lease.name())
-                    .switchIfEmpty(guard.advance(lease.name(), lease.token()).then(Mono.empty())));
+            FencingGuard beside = besidePool(guard);
+            BlockingCalls.awaitUninterruptibly(beside.highestToken(lease.name())
+                    .switchIfEmpty(beside.advance(lease.name(), lease.token()).then(Mono.empty())));
             for (Map.Entry<Object, Object> bound : Map.copyOf(TransactionSynchronizationManager.getResourceMap())
                     .entrySet()) {
                 if (bound.getValue() instanceof ConnectionHolder holder && leadsTo(bound.getKey(), guard.fence())) {
@@ -53,6 +59,35 @@ final class TestChecks {
             }
             return work.run(lease);
         };
+    }
+
+    /** Returns a guard that logs in by itself, if the pool allows that. The test may hold the pool's only connection. */
+    private static FencingGuard besidePool(FencingGuard guard) {
+        try {
+            return PoolTwin.of((DataSource) guard.fence())
+                    .<FencingGuard>map(twin -> JdbcFencingGuard.create(new Logins(twin), guard.options()))
+                    .orElse(guard);
+        } catch (SQLException unknownWrapper) {
+            return guard;
+        }
+    }
+
+    private static final class Logins extends AbstractDataSource {
+        private final PoolTwin twin;
+
+        Logins(PoolTwin twin) {
+            this.twin = twin;
+        }
+
+        @Override
+        public Connection getConnection() throws SQLException {
+            return twin.connect();
+        }
+
+        @Override
+        public Connection getConnection(String user, String password) throws SQLException {
+            throw new SQLFeatureNotSupportedException("the pool chooses the login");
+        }
     }
 
     private static boolean leadsTo(@Nullable Object source, Object pool) {

@@ -3,6 +3,7 @@ package io.reactivelock.spring.shapes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.spring.shapes.JdbcShop.Sales;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Tag;
@@ -21,7 +22,7 @@ import org.springframework.test.context.transaction.TestTransaction;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.Transactional;
 
-/** A test that Spring rolls back calls locked methods, on a real fence. */
+/** A test that Spring rolls back calls locked methods, on a real fence and a pool of one connection. */
 @SpringJUnitConfig(RollbackTest.Beans.class)
 @TestPropertySource(properties = "reactive-lock.store=memory")
 @Transactional
@@ -40,7 +41,10 @@ class RollbackTest {
     static class Beans {
         @Bean
         DataSource dataSource() {
-            return Site.shared("main").driver();
+            HikariDataSource pool = new HikariDataSource();
+            pool.setDataSource(Site.shared("main").driver());
+            pool.setMaximumPoolSize(1); // the test's transaction takes it
+            return pool;
         }
 
         @Bean

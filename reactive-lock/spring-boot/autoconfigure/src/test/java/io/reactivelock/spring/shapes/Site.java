@@ -4,6 +4,8 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.PostgresServer;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -13,11 +15,13 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import javax.sql.DataSource;
 import org.postgresql.ds.PGSimpleDataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import reactor.core.publisher.Mono;
 
 /** One database with the tables {@code plain} and {@code strict}, and a view of it from outside the application. */
-record Site(String host, int port, String name, String user, String password) {
+record Site(String host, int port, String name, String user, String password, boolean isMySql) {
     static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** The names of these databases are the same for all tests of a JVM, which use different rows. */
@@ -28,15 +32,27 @@ record Site(String host, int port, String name, String user, String password) {
         return SHARED.computeIfAbsent(key, first -> create().withGuard());
     }
 
+    /** Returns such a database on MariaDB or MySQL. */
+    static Site sharedOnMySql(String key) {
+        return SHARED.computeIfAbsent("mysql " + key, first -> {
+            MySqlDatabase created = MySqlServer.shared().newDatabase();
+            created.execute(
+                    "CREATE TABLE plain (sku varchar(80) PRIMARY KEY, sold int NOT NULL)",
+                    "CREATE TABLE `strict` LIKE plain");
+            return new Site(created.host(), created.port(), created.name(), created.username(), created.password(), true)
+                    .withGuard();
+        });
+    }
+
     static Site create() {
         return create(PostgresServer.shared());
     }
 
     static Site create(PostgresServer server) {
         String name = "site_" + UUID.randomUUID().toString().replace("-", "");
-        new Site(server.host(), server.port(), server.database(), server.username(), server.password())
+        new Site(server.host(), server.port(), server.database(), server.username(), server.password(), false)
                 .execute("CREATE DATABASE " + name);
-        Site site = new Site(server.host(), server.port(), name, server.username(), server.password());
+        Site site = new Site(server.host(), server.port(), name, server.username(), server.password(), false);
         site.execute("CREATE TABLE plain (sku text PRIMARY KEY, sold int NOT NULL);"
                 + " CREATE TABLE strict (LIKE plain INCLUDING ALL); CREATE SCHEMA tenant");
         return site;
@@ -45,16 +61,16 @@ record Site(String host, int port, String name, String user, String password) {
     Site withGuard() {
         JdbcFencingGuard guard = JdbcFencingGuard.create(driver());
         guard.createSchema();
-        guard.enforce("strict", "'item:' || sku");
+        guard.enforce("strict", isMySql ? "CONCAT('item:', sku)" : "'item:' || sku");
         return this;
     }
 
     Site onPort(int other) {
-        return new Site("127.0.0.1", other, name, user, password);
+        return new Site("127.0.0.1", other, name, user, password, isMySql);
     }
 
     String jdbcUrl() {
-        return "jdbc:postgresql://%s:%d/%s".formatted(host, port, name);
+        return (isMySql ? "jdbc:mariadb://%s:%d/%s?allowPublicKeyRetrieval=true" : "jdbc:postgresql://%s:%d/%s").formatted(host, port, name);
     }
 
     String r2dbcUrl() {
@@ -62,7 +78,10 @@ record Site(String host, int port, String name, String user, String password) {
                 .formatted(user, password.isEmpty() ? "none" : password, host, port, name);
     }
 
-    PGSimpleDataSource driver() {
+    DataSource driver() {
+        if (isMySql) {
+            return new DriverManagerDataSource(jdbcUrl(), user, password);
+        }
         PGSimpleDataSource source = new PGSimpleDataSource();
         source.setUrl(jdbcUrl());
         source.setUser(user);
@@ -104,6 +123,13 @@ record Site(String host, int port, String name, String user, String password) {
 
     static String newSku() {
         return UUID.randomUUID().toString();
+    }
+
+    /** Returns {@link #sale} in the dialect of this database. */
+    String ownSale(String table, String sku) {
+        return isMySql
+                ? "INSERT INTO `" + table + "` VALUES ('" + sku + "', 1) ON DUPLICATE KEY UPDATE sold = sold + 1"
+                : sale(table, sku);
     }
 
     static String sale(String table, String sku) {

@@ -6,6 +6,8 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.StartupException;
+import io.reactivelock.sql.internal.pools.SqlFirewall;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Set;
@@ -44,6 +46,9 @@ public enum SqlSchema {
 
     /** Codes for a missing privilege, and each PostgreSQL schema's own state for "not the owner". */
     private static final Set<String> FORBIDDEN = Set.of("42501", "FG009", "RL003", "1044", "1142", "1227", "1370");
+
+    private static final String WITHOUT_FIREWALL = "Remove wall from the filters of the pool that holds the locks and of"
+            + " each pool that locked code writes to. Other pools can keep it.";
 
     private static final boolean HAS_R2DBC =
             ClassUtils.isPresent("io.r2dbc.spi.R2dbcException", SqlSchema.class.getClassLoader());
@@ -89,7 +94,12 @@ public enum SqlSchema {
         // Releases nothing, because no lease has this holder.
         return backend.release("reactive-lock:schema", new Holder(0, 0))
                 .then()
-                .onErrorResume(failure -> !LOCKS.isMissing(failure), LOCKS::warn);
+                .onErrorResume(failure -> !LOCKS.isMissing(failure) && !SqlFirewall.hasCaused(failure), LOCKS::warn)
+                .onErrorMap(
+                        SqlFirewall::hasCaused,
+                        failure -> new StartupException(
+                                "The DataSource cannot carry the SQL of the locks: " + failure.getMessage() + ".",
+                                WITHOUT_FIREWALL));
     }
 
     /** Fails if the guard's schema is absent or outdated, so that a rolling deployment keeps its working instances. */
@@ -149,19 +159,12 @@ public enum SqlSchema {
         return FailureReason.SCHEMA_NOT_CREATED.isOf(failure)
                 ? new FailureAnalysis(
                         "The schema of " + owner + " could not be created: " + failure.getMessage() + ".",
-                        isRejectedByFilter(failure)
-                                ? "A filter of the pool, such as Druid's wall, has rejected the script. Set "
-                                        + property.formatted("jdbc") + "=never, and " + byTheOwner + ". The filter"
-                                        + " must also allow several statements in one text, and CALL."
+                        SqlFirewall.hasCaused(failure)
+                                ? WITHOUT_FIREWALL
                                 : "Check that the server is running, and check the address, database, user and password"
                                         + " in spring.r2dbc.* or spring.datasource.*.",
                         failure)
                 : null;
-    }
-
-    private static boolean isRejectedByFilter(Throwable failure) {
-        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .anyMatch(cause -> String.valueOf(cause.getMessage()).contains("sql injection violation"));
     }
 
     /** Returns MySQL's error number, because its SQLSTATEs are too coarse, or else the SQLSTATE. */

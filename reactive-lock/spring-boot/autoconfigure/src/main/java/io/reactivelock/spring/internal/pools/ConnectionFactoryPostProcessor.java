@@ -96,8 +96,8 @@ public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<Conn
 
     @Override
     public void findOthers() {
-        noteEarlyBeans();
-        beans.getBeansOfType(DatabaseClient.class, false, false).forEach((name, client) -> {
+        noteOtherBeans();
+        Definitions.singletons(beans, DatabaseClient.class).forEach((name, client) -> {
             if (pools.isOn() && !isReached(client.getConnectionFactory())) {
                 pools.addUnreached(name, PoolState.HIDDEN);
             }

@@ -36,18 +36,22 @@ import org.springframework.util.ClassUtils;
 public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource> {
     private static final String JTA = "org.springframework.transaction.jta.JtaTransactionManager";
     private static final String JPA = "org.springframework.orm.jpa.EntityManagerFactoryInfo";
+    private static final String TENANTS = "org.hibernate.engine.jdbc.connections.spi.MultiTenantConnectionProvider";
 
     private final transient LateObservers observers = new LateObservers();
     private final transient Supplier<FencingGuardOptions> options;
     private final transient SpringDataSources spring;
     private final transient Map<DataSource, JdbcPoolFence> known = Collections.synchronizedMap(new IdentityHashMap<>());
+    private final boolean hasHibernate;
     private transient volatile @Nullable DataSource main;
+    private volatile boolean hasTenants;
 
     public DataSourcePostProcessor(
             ConfigurableListableBeanFactory beans, FencedPools pools, Supplier<FencingGuardOptions> options) {
         super(beans, pools, DataSource.class, "getConnection");
         this.options = () -> options.get().observer(observers);
         this.spring = new SpringDataSources(beans.getBeanClassLoader());
+        this.hasHibernate = Stream.of(JPA, TENANTS).allMatch(type -> ClassUtils.isPresent(type, beans.getBeanClassLoader()));
     }
 
     /**
@@ -77,6 +81,21 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     }
 
     @Override
+    public Object postProcessBeforeInitialization(Object bean, String name) {
+        if (hasHibernate && pools.isOn() && Jpa.isFactory(bean) && !hasBean(JTA)) {
+            HibernateTenants.of(bean, beans.getBeanClassLoader()).ifPresent(tenants -> {
+                hasTenants = true;
+                tenants.install(
+                        bean,
+                        register(tenants, name + "[tenants]"),
+                        (tenant, pool) ->
+                                isKnown(pool) ? pool : fence(pool, name + "[" + tenant + "]", PoolFence.Role.OTHER));
+            });
+        }
+        return bean;
+    }
+
+    @Override
     protected void noteBean(DataSource bean, String name) {
         if (isMain(name)) {
             main = bean;
@@ -103,7 +122,8 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     private DataSource fence(DataSource given, String name, PoolFence.Role role, List<DataSource> above) {
         DataSource source = behind(given);
         boolean defers = spring.defers(source.getClass());
-        Optional<DataSource> inside = defers || spring.hasTargets(source) || PlainSources.includes(source)
+        boolean isDynamic = DynamicRouter.is(source);
+        Optional<DataSource> inside = defers || isDynamic || spring.hasTargets(source) || PlainSources.includes(source)
                 ? Optional.empty()
                 : spring.deferringInside(source).or(() -> deferringDependency(name));
         if (defers || inside.isPresent()) {
@@ -118,6 +138,12 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
         if (spring.hasTargets(source)) {
             fence.wraps(() -> fenceTargets(source, fence.name(), fence.role(), keys));
             fenceTargets(source, fence.name(), fence.role(), keys);
+        }
+        if (isDynamic) {
+            // Its targets are often unrelated databases, so the settings for the schema do not apply to them.
+            DynamicRouter router = DynamicRouter.of(source);
+            fence.routesAndShares(() -> router.fenceNewTargets(
+                    (key, target) -> fence(target, fence.name() + "[" + key + "]", PoolFence.Role.OTHER, keys)));
         }
         return proxy;
     }
@@ -154,7 +180,7 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
 
     @Override
     public void findOthers() {
-        noteEarlyBeans();
+        noteOtherBeans();
         if (!pools.isOn()) {
             return;
         }
@@ -166,6 +192,10 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
                     pools.addUnreached(name, PoolState.HIDDEN);
                 }
             });
+        }
+        if (hasHibernate && !hasTenants) { // Hibernate can also find its provider among the beans
+            Stream.of(beans.getBeanNamesForType(HibernateTenants.providerType(), true, false))
+                    .forEach(name -> pools.addUnreached(name, PoolState.HIDDEN_TENANTS));
         }
     }
 
@@ -207,6 +237,10 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
 
     /** A class of its own, so that the JVM loads it only with JPA. */
     private static final class Jpa {
+        static boolean isFactory(Object bean) {
+            return bean instanceof EntityManagerFactoryInfo;
+        }
+
         static Map<String, DataSource> sources(ListableBeanFactory beans) {
             Map<String, DataSource> sources = new TreeMap<>();
             beans.getBeansOfType(EntityManagerFactoryInfo.class, false, false)

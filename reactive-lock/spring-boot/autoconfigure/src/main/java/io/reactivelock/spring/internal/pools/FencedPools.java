@@ -10,8 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.core.env.Environment;
@@ -27,12 +30,15 @@ public final class FencedPools implements PoolReport {
 
     private final List<PoolFence> fences = new CopyOnWriteArrayList<>();
     private final Map<String, PoolState> unreached = new ConcurrentSkipListMap<>();
+    private final FencedMethods methods = new FencedMethods(this::hasFenced);
+    private final AtomicBoolean hasSearched = new AtomicBoolean();
     private final boolean isOn;
     private final boolean isInMemory;
     private final List<String> excluded;
     private volatile Function<PoolFence, Mono<Void>> setUp = fence -> Mono.empty();
     private volatile FencingGuardOptions options = FencingGuardOptions.defaults();
     private volatile boolean hasStarted;
+    private volatile boolean isUsed;
 
     /** Binds its settings manually, because the post-processors need them before property beans can be bound. */
     public FencedPools(Environment environment) {
@@ -66,6 +72,47 @@ public final class FencedPools implements PoolReport {
     /** Lists a source of connections that has no fence. */
     void addUnreached(String name, PoolState reason) {
         unreached.put(name, excluded.contains(name) ? PoolState.EXCLUDED : reason);
+    }
+
+    /** Takes a bean from that list, because Spring has now created it. */
+    void noteCreated(String name) {
+        unreached.remove(name, PoolState.UNASKED);
+    }
+
+    /** Returns the reason for which a bean has no fence, or null. */
+    @Nullable
+    PoolState unreached(String name) {
+        return unreached.get(name);
+    }
+
+    boolean excludes(String name) {
+        return excluded.contains(name);
+    }
+
+    /** Notes that the application needs the fence, and looks once for the pools that are no beans. */
+    public void use(ListableBeanFactory beans) {
+        noteHolder();
+        if (hasSearched.compareAndSet(false, true)) {
+            beans.getBeansOfType(PoolPostProcessor.class, false, false).values().forEach(PoolPostProcessor::findOthers);
+        }
+    }
+
+    void noteHolder() {
+        isUsed = true;
+    }
+
+    /** Tells whether the application takes fenced locks. If it does not, its pools get no SQL from this library. */
+    boolean isUsed() {
+        return isUsed;
+    }
+
+    public FencedMethods methods() {
+        return methods;
+    }
+
+    @Override
+    public List<UnfencedMethod> unfencedMethods() {
+        return methods.lines();
     }
 
     /** Tells whether some pool is known to have the guard's schema. */

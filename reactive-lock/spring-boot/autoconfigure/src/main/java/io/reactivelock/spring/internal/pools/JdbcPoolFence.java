@@ -7,14 +7,13 @@ import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.blocking.internal.WrappedBorrow;
 import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import io.reactivelock.sql.internal.pools.PlainSources;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,11 +36,17 @@ final class JdbcPoolFence extends PoolFence {
     private final Supplier<JdbcFencingGuard> guard;
     private final SpringDataSources spring;
 
+    private final SharedConnections sharing = new SharedConnections();
+
     /** The answer of each address behind a source that may route. */
     private final Map<String, GuardAccess> byAddress = new ConcurrentHashMap<>();
 
     /** Fences the targets that a router has gained, and tells whether there were any. */
     private volatile BooleanSupplier fenceNewTargets = () -> false;
+
+    private volatile Runnable beforeLoan = () -> {};
+    private volatile boolean hasSharingRouter;
+    private volatile Supplier<String> tenant = () -> "";
 
     JdbcPoolFence(
             String name,
@@ -65,6 +70,24 @@ final class JdbcPoolFence extends PoolFence {
         fenceNewTargets = fenceTargets;
     }
 
+    /** Notes a router that keeps the connections of its targets, which therefore need their fences before each loan. */
+    void routesAndShares(Runnable fenceTargets) {
+        noteWrapper();
+        hasSharingRouter = true;
+        beforeLoan = fenceTargets;
+        fenceTargets.run();
+    }
+
+    /**
+     * Notes a source whose contract gives each connection to one borrower.
+     *
+     * @param ofLoan names the tenant of the running loan, whose schema can differ from others at the same address
+     */
+    void lendsAlone(Supplier<String> ofLoan) {
+        sharing.ruleOut();
+        tenant = ofLoan;
+    }
+
     @Override
     public JdbcFencingGuard guard() {
         return guard.get();
@@ -75,12 +98,16 @@ final class JdbcPoolFence extends PoolFence {
         WrappedBorrow.serve(source);
         PoolState state = access().state();
         if (state == PoolState.FENCED && login.length == 0 && needsNoQuestion()) {
+            noteUse();
             return guard().dataSource().getConnection();
         }
         if (state == PoolState.EXCLUDED) {
             return borrow(login);
         }
         List<BoundLease> leases = ThreadLeases.fencedBy(source);
+        if (!leases.isEmpty()) {
+            pools.noteHolder();
+        }
         if (isOneDatabase()) {
             if (leases.isEmpty()) {
                 return judged(borrow(login), leases);
@@ -88,10 +115,11 @@ final class JdbcPoolFence extends PoolFence {
             await(pools.setUp(this));
             return judged(borrowForHolder(login), leases);
         }
+        beforeLoan.run();
         Connection connection;
         try (WrappedBorrow borrow = WrappedBorrow.begin(source)) {
-            connection = leases.isEmpty() ? borrow(login) : spring.asWriter(() -> borrowForHolder(login));
-            if (borrow.isServed() || (isWrapper() && spring.isDeferred(connection))) {
+            connection = leases.isEmpty() ? borrow(login) : borrowFromRouter(login);
+            if (borrow.isServed() || (isWrapper() && isFromBelow(connection))) {
                 noteWrapper();
                 return connection;
             }
@@ -100,7 +128,28 @@ final class JdbcPoolFence extends PoolFence {
             connection.close();
             return lend(login);
         }
-        return judged(connection, leases);
+        if (leases.isEmpty()) {
+            return judged(connection, leases);
+        }
+        SharedConnections.Loan loan = sharing.examine(connection, () -> borrowFromRouter(login));
+        return judged(loan.connection(), leases, loan.isShared());
+    }
+
+    /** Tells whether a wrapper has deferred a loan, or lends a connection again that a fence below has seen. */
+    private boolean isFromBelow(Connection connection) {
+        return spring.isDeferred(connection)
+                || (hasSharingRouter && DynamicRouter.shares(connection))
+                || WrappedBorrow.isFenced(connection);
+    }
+
+    private void noteUse() {
+        pools.methods().noteUse(() -> ThreadLeases.fencedBy(source).stream()
+                .map(bound -> bound.lease().token())
+                .toList());
+    }
+
+    private Connection borrowFromRouter(@Nullable Object[] login) throws SQLException {
+        return spring.asWriter(() -> borrowForHolder(login));
     }
 
     /** Some pools wait without a limit, and the lock would stay taken meanwhile. (G13) */
@@ -113,9 +162,16 @@ final class JdbcPoolFence extends PoolFence {
     }
 
     private Connection judged(Connection connection, List<BoundLease> leases) throws SQLException {
+        return judged(connection, leases, false);
+    }
+
+    /**
+     * @param isShared whether the source lends this connection to several borrowers, and ends its transaction itself
+     */
+    private Connection judged(Connection connection, List<BoundLease> leases, boolean isShared) throws SQLException {
         GuardAccess found;
         try {
-            found = accessOf(connection, !leases.isEmpty());
+            found = accessOf(connection, !leases.isEmpty(), isShared);
         } catch (SQLException | RuntimeException e) {
             try (connection) {
                 throw e;
@@ -124,7 +180,11 @@ final class JdbcPoolFence extends PoolFence {
         if (leases.isEmpty() && found.state() != PoolState.FENCED) {
             return connection; // the borrower is no holder
         }
-        return switch (loanFor(found)) {
+        Loan loan = loanFor(found);
+        if (loan != Loan.UNFENCED) {
+            noteUse();
+        }
+        return switch (loan) {
             case FENCED -> guard().fenced(connection);
             case AFTER_CATCHING_UP -> afterCatchingUp(connection, found, leases);
             case UNFENCED -> connection;
@@ -135,7 +195,7 @@ final class JdbcPoolFence extends PoolFence {
             throws SQLException {
         Map<String, FencingToken> tokens = new TreeMap<>();
         leases.forEach(bound -> tokens.put(bound.lease().name(), bound.lease().token()));
-        ReplicaConnection replica = new ReplicaConnection(connection);
+        ReplicaConnection replica = new ReplicaConnection(connection, questions());
         try {
             await(pools.caughtUp(this, found, tokens, replica::shownToken));
         } catch (SQLException | RuntimeException e) {
@@ -145,36 +205,50 @@ final class JdbcPoolFence extends PoolFence {
         return connection;
     }
 
-    private GuardAccess accessOf(Connection connection, boolean isHolder) throws SQLException {
+    private GuardAccess accessOf(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
         if (!isOneDatabase()) {
-            return ofAddress(connection, isHolder);
+            return ofAddress(connection, isHolder, isShared);
         }
         if (isStrict() && access().state().mayChange()) {
             note(GuardAccess.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT));
         }
-        if (needsNoQuestion() || (!isHolder && access().state() != PoolState.UNASKED)) {
+        if (needsNoQuestion() || (!isHolder && !(pools.isUsed() && access().state() == PoolState.UNASKED))) {
             return access();
         }
         // Only a fenced pool surely has a driver that can unwrap, and only its sessions are remembered for long.
         Connection session = access().state() == PoolState.FENCED ? JdbcConnections.ofDriver(connection) : connection;
         GuardAccess known = recall(session);
-        return known != null ? known : learn(session, query(connection));
+        return known != null ? known : learn(session, query(connection, isHolder, false));
     }
 
-    /** JDBC shows the address of a routed connection, so one answer serves all sessions of that database. */
-    private GuardAccess ofAddress(Connection connection, boolean isHolder) throws SQLException {
-        GuardAccess known;
-        if (spring.isDeferred(connection)) {
-            known = GuardAccess.of(PoolState.HIDDEN);
-        } else {
-            String address = String.valueOf(connection.getMetaData().getURL());
-            known = byAddress.get(address);
-            if (known == null || (isHolder && known.state().mayChange())) {
-                known = query(connection);
-                byAddress.put(address, known);
-            }
+    /**
+     * JDBC shows the address of a routed connection, so one answer serves all sessions of that database. A borrower without
+     * a lock asks only in auto-commit, because any other connection may be in the transaction of a wrapper.
+     */
+    private GuardAccess ofAddress(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
+        if (!isHolder && !pools.isUsed()) {
+            return GuardAccess.of(PoolState.UNASKED);
         }
-        note(known);
+        if (spring.isDeferred(connection)) {
+            note(GuardAccess.of(PoolState.HIDDEN));
+            return access();
+        }
+        boolean isAutoCommit = sharing.noteMode(connection);
+        String address = connection.getMetaData().getURL() + " " + tenant.get();
+        GuardAccess known = byAddress.get(address);
+        if (known == null && !isHolder && !isAutoCommit) {
+            return GuardAccess.of(PoolState.UNASKED);
+        }
+        if (known == null || (isHolder && known.state().mayChange())) {
+            known = query(connection, isHolder, isShared);
+            byAddress.put(address, known);
+        }
+        if (isShared && known.state() == PoolState.FENCED) {
+            throw refusal(PoolState.SHARED, null);
+        }
+        if (access().state() != PoolState.SHARED) {
+            note(known);
+        }
         return known;
     }
 
@@ -183,25 +257,37 @@ final class JdbcPoolFence extends PoolFence {
         return role() == Role.MAIN && isOneDatabase() && !pools.isInMemory();
     }
 
-    private static GuardAccess query(Connection connection) throws SQLException {
-        String sql = GuardAccess.query(connection.getMetaData().getDatabaseProductName());
-        if (sql == null) {
-            return GuardAccess.of(PoolState.OTHER_PRODUCT);
+    /** A rejected question fails a holder. Any other borrower gets its connection as it would without this library. */
+    private GuardAccess query(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
+        JdbcQuestions questions = questions();
+        try {
+            return questions.access(connection, isShared);
+        } catch (SQLException | RuntimeException e) {
+            if (!questions.wasRejected(connection)) {
+                throw e;
+            }
+            if (isHolder) {
+                throw refusal(PoolState.REJECTS_SQL, e);
+            }
+            return GuardAccess.of(PoolState.REJECTS_SQL);
         }
-        return GuardAccess.parse(text(connection, sql), connection.isReadOnly());
     }
 
-    static String text(Connection connection, String query) throws SQLException {
-        String reply;
-        try (Statement statement = connection.createStatement();
-                ResultSet rows = statement.executeQuery(query)) {
-            rows.next();
-            reply = rows.getString(1);
+    private JdbcQuestions questions() {
+        return new JdbcQuestions(guard().options().replyTimeout());
+    }
+
+    /** Lists the reason, unless the pool has worked before, and returns the error of the refused holder. */
+    private SQLException refusal(PoolState reason, @Nullable Exception cause) {
+        if (reason == PoolState.SHARED || access().state() != PoolState.FENCED) {
+            note(GuardAccess.of(reason));
         }
-        if (!connection.getAutoCommit()) {
-            connection.rollback();
-        }
-        return reply;
+        FencingGuardException refusal = new FencingGuardException(
+                FencingGuardException.Kind.PERMANENT,
+                "code under a lock cannot use the pool '" + name() + "': " + reason.explanation()
+                        + (cause == null ? "" : " (" + FencingGuardException.excerpt(String.valueOf(cause.getMessage())) + ")"),
+                cause);
+        return new SQLException(refusal.getMessage(), refusal);
     }
 
     private static void await(Mono<Void> step) throws SQLException {
@@ -219,9 +305,9 @@ final class JdbcPoolFence extends PoolFence {
                     Connection connection = source.getConnection()) {
                 if (borrow.isServed() && !isOneDatabase()) {
                     noteWrapper();
-                } else if (accessOf(connection, true).state() == PoolState.FENCED && isStrict()) {
+                } else if (accessOf(connection, true, false).state() == PoolState.FENCED && isStrict()) {
                     note(new GuardAccess(
-                            PoolState.FENCED, false, query(connection).database()));
+                            PoolState.FENCED, false, query(connection, true, false).database()));
                 }
             }
         });

@@ -7,9 +7,11 @@ import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +23,7 @@ import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.AbstractBeanDefinition;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 import reactor.util.Logger;
@@ -77,16 +80,25 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
             return bean;
         }
         processed.add(name);
+        pools.noteCreated(name);
         noteBean(type.cast(bean), name);
         if (!pools.isOn()) {
             pools.addUnreached(name, PoolState.TURNED_OFF);
             return bean;
         }
-        if (!onlyDelegates(bean.getClass()) && !canExtend(bean.getClass()) && isDeclaredByClass(name)) {
+        if (!onlyDelegates(bean.getClass()) && !canExtend(bean.getClass()) && isDeclaredByClass(name) && !mayLoseClass(bean, name)) {
             pools.addUnreached(name, PoolState.FINAL_CLASS);
             return bean;
         }
         return fence(type.cast(bean), name, isMain(name) ? PoolFence.Role.MAIN : PoolFence.Role.OTHER);
+    }
+
+    /**
+     * Tells whether a proxy with a pool's interfaces may take its place. A look-up by class is in no definition, so only
+     * the primary pool takes that risk, and a property prevents it.
+     */
+    private boolean mayLoseClass(Object bean, String name) {
+        return isMain(name) && !pools.excludes(name) && !Definitions.needsClass(beans, name, bean.getClass());
     }
 
     /** Learns of a bean before it is fenced. */
@@ -196,11 +208,34 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
     /** Lets a lease that names the guard of one pool reach the others that may lead to the same database. */
     public void relatePools() {}
 
-    /** Lists the beans that Spring has created before this post-processor. */
-    protected final void noteEarlyBeans() {
+    /**
+     * Creates the pools that only the application's lazy initialisation has put off. Then lists the beans that Spring has
+     * created before this post-processor, and those that it will fence later.
+     */
+    protected final void noteOtherBeans() {
+        Stream.of(beans.getBeanNamesForType(type, false, false))
+                .filter(name -> pools.isOn() && beans.findAnnotationOnBean(name, Lazy.class, false) == null)
+                .forEach(name -> Definitions.created(beans, name, type));
         names().stream()
-                .filter(name -> !processed.contains(name) && beans.containsSingleton(name))
-                .forEach(name -> pools.addUnreached(name, PoolState.TOO_EARLY));
+                .filter(name -> !processed.contains(name))
+                .forEach(name -> pools.addUnreached(
+                        name, beans.containsSingleton(name) ? PoolState.TOO_EARLY : PoolState.UNASKED));
+    }
+
+    /**
+     * Explains why the beans of this driver check no writes, if the start can tell.
+     *
+     * @param needsPrimary whether a fence on another bean is no substitute for one on the primary bean
+     */
+    public final Optional<String> obstacle(boolean needsPrimary) {
+        List<String> primary = names().stream().filter(this::isMain).toList();
+        List<String> deciding = needsPrimary && !primary.isEmpty() ? primary : names();
+        List<String> reasons = deciding.stream()
+                .flatMap(name -> Stream.ofNullable(pools.unreached(name))
+                        .filter(state -> !state.isHarmless())
+                        .map(state -> "the pool '" + name + "' has no fence, because " + state.explanation()))
+                .toList();
+        return reasons.size() == deciding.size() ? reasons.stream().findFirst() : Optional.empty();
     }
 
     /** Tells whether a source is a bean, or one of these proxies. */

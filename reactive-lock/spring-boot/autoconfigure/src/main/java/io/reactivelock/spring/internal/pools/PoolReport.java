@@ -7,5 +7,12 @@ public interface PoolReport {
     /** One pool, and the reason if its writes are not checked. */
     record Line(String name, PoolState state, String explanation) {}
 
+    /** A locked method whose writes no pool checks, with the reason and the remedy. */
+    record UnfencedMethod(String name, String explanation) {}
+
     List<Line> lines();
+
+    default List<UnfencedMethod> unfencedMethods() {
+        return List.of();
+    }
 }

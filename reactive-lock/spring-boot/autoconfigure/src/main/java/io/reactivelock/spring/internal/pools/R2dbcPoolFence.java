@@ -65,7 +65,7 @@ final class R2dbcPoolFence extends PoolFence {
                 return routed(request, tokens);
             }
             if (checked.hasAdvanced(tokens) && !mayMixServers()) {
-                return checked.create(request);
+                return used(checked.create(request), tokens);
             }
             return (isOneDatabase() ? pools.setUp(this) : Mono.<Void>empty())
                     .then(checked.borrow(isOneDatabase() ? request : asWriter(request), tokens))
@@ -105,10 +105,15 @@ final class R2dbcPoolFence extends PoolFence {
 
     private Mono<Connection> judged(Connection connection, SortedMap<String, FencingToken> tokens) {
         return closingOnError(connection, accessOf(connection)).flatMap(found -> switch (loanFor(found)) {
-            case FENCED -> checked.follow(connection, tokens);
-            case AFTER_CATCHING_UP -> afterCatchingUp(connection, found, tokens);
+            case FENCED -> used(checked.follow(connection, tokens), tokens);
+            case AFTER_CATCHING_UP -> used(afterCatchingUp(connection, found, tokens), tokens);
             case UNFENCED -> Mono.just(connection);
         });
+    }
+
+    private Mono<Connection> used(Mono<Connection> loan, SortedMap<String, FencingToken> tokens) {
+        pools.methods().noteUse(tokens::values);
+        return loan;
     }
 
     private Mono<Connection> afterCatchingUp(

@@ -18,10 +18,12 @@ final class ReplicaConnection {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.ReplicaConnection");
 
     private final Connection connection;
+    private final JdbcQuestions questions;
     private final Lock oneCall = new ReentrantLock();
 
-    ReplicaConnection(Connection connection) {
+    ReplicaConnection(Connection connection, JdbcQuestions questions) {
         this.connection = connection;
+        this.questions = questions;
     }
 
     Mono<String> shownToken(String lock) {
@@ -29,7 +31,7 @@ final class ReplicaConnection {
                     oneCall.lock();
                     try {
                         String product = connection.getMetaData().getDatabaseProductName();
-                        return JdbcPoolFence.text(connection, GuardAccess.tokenQuery(product, lock));
+                        return questions.text(connection, GuardAccess.tokenQuery(product, lock));
                     } finally {
                         oneCall.unlock();
                     }

@@ -13,9 +13,12 @@ import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.InfrastructureProxy;
+import org.springframework.jdbc.core.namedparam.NamedParameterJdbcOperations;
 import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
+import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.ConnectionProxy;
 import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -77,7 +80,7 @@ final class SpringDataSources {
         return isPresent ? Present.asWriter(borrow) : borrow.run();
     }
 
-    /** Fences the pools that are no beans, but that a template or a transaction manager has. */
+    /** Fences the pools that are no beans, but that a template, a client or a transaction manager has. */
     void fenceUsers(ListableBeanFactory beans, BiFunction<DataSource, String, DataSource> fence) {
         if (isPresent) {
             Present.fenceUsers(beans, fence);
@@ -86,6 +89,9 @@ final class SpringDataSources {
 
     /** A class of its own, so that the JVM loads it only with spring-jdbc. */
     private static final class Present {
+        /** The field of a {@link JdbcClient}, which has no getter. */
+        private static final String TEMPLATE = "namedParamOps";
+
         static boolean defers(Class<?> type) {
             return LazyConnectionDataSourceProxy.class.isAssignableFrom(type)
                     || TransactionAwareDataSourceProxy.class.isAssignableFrom(type);
@@ -152,15 +158,24 @@ final class SpringDataSources {
         }
 
         static void fenceUsers(ListableBeanFactory beans, BiFunction<DataSource, String, DataSource> fence) {
-            Map<String, JdbcAccessor> templates = new TreeMap<>(beans.getBeansOfType(JdbcAccessor.class, false, false));
-            beans.getBeansOfType(NamedParameterJdbcTemplate.class, false, false).forEach((name, named) -> {
+            Map<String, JdbcAccessor> templates = Definitions.singletons(beans, JdbcAccessor.class);
+            Map<String, NamedParameterJdbcOperations> wrappers =
+                    new TreeMap<>(Definitions.singletons(beans, NamedParameterJdbcTemplate.class));
+            Definitions.singletons(beans, JdbcClient.class).forEach((name, client) -> {
+                DirectFieldAccessor fields = new DirectFieldAccessor(client); // a mock has no template
+                if (fields.isReadableProperty(TEMPLATE)
+                        && fields.getPropertyValue(TEMPLATE) instanceof NamedParameterJdbcOperations named) {
+                    wrappers.put(name, named);
+                }
+            });
+            wrappers.forEach((name, named) -> {
                 if (named.getJdbcOperations() instanceof JdbcAccessor template) {
                     templates.put(name, template);
                 }
             });
             templates.forEach((name, template) ->
                     replace(template.getDataSource(), source -> fence.apply(source, name), template::setDataSource));
-            beans.getBeansOfType(DataSourceTransactionManager.class, false, false)
+            Definitions.singletons(beans, DataSourceTransactionManager.class)
                     .forEach((name, manager) -> replace(
                             manager.getDataSource(), source -> fence.apply(source, name), manager::setDataSource));
         }

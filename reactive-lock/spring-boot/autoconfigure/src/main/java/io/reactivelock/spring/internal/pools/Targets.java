@@ -5,12 +5,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.DirectFieldAccessor;
 
 /**
- * The sources inside one of Spring's wrappers or routers. Its setters would cut the link to a map that the application
- * still changes, and some wrappers have none, so this class uses the fields. It fails if Spring has renamed one.
+ * The sources inside a known wrapper or router. Its setters would cut the link to a map that the application
+ * still changes, and some wrappers have none, so this class uses the fields. It fails if one has been renamed.
  *
  * @param <S> the driver's type of a source of connections
  */
@@ -22,6 +23,11 @@ final class Targets<S> {
         this.fields =
                 new DirectFieldAccessor(Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(wrapper), wrapper));
         this.type = type;
+    }
+
+    @Nullable
+    Map<?, ?> map(String field) {
+        return (Map<?, ?>) fields.getPropertyValue(field);
     }
 
     /** Replaces the source in a field, and tells whether that has changed it. */
@@ -40,14 +46,17 @@ final class Targets<S> {
      */
     @SuppressWarnings("unchecked") // the map of a router
     boolean replaceAll(String field, BiFunction<Object, S, S> replacement) {
-        Map<Object, S> targets = (Map<Object, S>) fields.getPropertyValue(field);
+        Map<Object, S> targets = (Map<Object, S>) map(field);
         if (targets == null) {
             return false;
         }
         boolean hasChanged = false;
         for (Map.Entry<Object, S> target : new ArrayList<>(targets.entrySet())) {
             S replaced = replacement.apply(target.getKey(), target.getValue());
-            hasChanged |= target.setValue(replaced) != replaced;
+            if (replaced != target.getValue()) {
+                targets.replace(target.getKey(), target.getValue(), replaced);
+                hasChanged = true;
+            }
         }
         return hasChanged;
     }

@@ -1,0 +1,168 @@
+package io.reactivelock.spring.internal.pools;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Executable;
+import java.lang.reflect.Method;
+import java.lang.reflect.Type;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.asm.ClassReader;
+import org.springframework.asm.ClassVisitor;
+import org.springframework.asm.MethodVisitor;
+import org.springframework.asm.SpringAsmInfo;
+import org.springframework.beans.BeansException;
+import org.springframework.beans.factory.ListableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.core.ResolvableType;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** Answers questions about beans from their definitions. Only the search for pools creates lazy beans. */
+public final class Definitions {
+    private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
+    private static final Set<String> INJECTING = Set.of("Autowired", "Inject", "Resource");
+
+    private Definitions() {}
+
+    /** Returns the wanted classes of the beans that do not exist yet, such as the lazy ones, by the beans' names. */
+    public static Map<String, Class<?>> uncreated(ConfigurableListableBeanFactory beans, Predicate<Class<?>> wanted) {
+        Map<String, Class<?>> found = new LinkedHashMap<>();
+        for (String name : beans.getBeanDefinitionNames()) {
+            if (!beans.containsSingleton(name)) {
+                read(beans, name, type -> Optional.<Class<?>>of(type).filter(wanted))
+                        .flatMap(Function.identity())
+                        .ifPresent(type -> found.put(name, type));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * Returns the singletons of a type, and creates the lazy ones. One that cannot be created is left out, because the
+     * application may never need it, and gets that error itself if it does.
+     */
+    static <T> Map<String, T> singletons(ListableBeanFactory beans, Class<T> type) {
+        Map<String, T> found = new TreeMap<>();
+        for (String name : beans.getBeanNamesForType(type, false, false)) {
+            created(beans, name, type).ifPresent(bean -> found.put(name, bean));
+        }
+        return found;
+    }
+
+    static <T> Optional<T> created(ListableBeanFactory beans, String name, Class<T> type) {
+        try {
+            return Optional.of(beans.getBean(name, type));
+        } catch (BeansException e) {
+            LOG.debug("Could not create the lazy bean '" + name + "' to look for its pool", e);
+            return Optional.empty();
+        }
+    }
+
+    /** A bean whose classes do not load can never be created, so it has no part in any answer. */
+    private static <T> Optional<T> read(
+            ConfigurableListableBeanFactory beans, String name, Function<Class<?>, T> read) {
+        try {
+            Class<?> type = beans.getBeanDefinition(name).isAbstract() ? null : beans.getType(name, false);
+            return Optional.<Class<?>>ofNullable(type)
+                    .map(known -> read.apply(ClassUtils.getUserClass(known)));
+        } catch (BeansException | IllegalStateException | TypeNotPresentException | LinkageError unloadable) {
+            return Optional.empty();
+        }
+    }
+
+    /** Tells whether Spring injects a type into a bean, also inside a provider or a collection. */
+    public static boolean injects(ConfigurableListableBeanFactory beans, String name, Predicate<Class<?>> wanted) {
+        return read(beans, name, type -> injected(type, factoryMethod(beans, name)).stream()
+                        .anyMatch(point -> mentions(ResolvableType.forType(point), wanted)))
+                .orElse(false);
+    }
+
+    private static List<Type> injected(Class<?> bean, @Nullable Method factory) {
+        List<Executable> calls =
+                new ArrayList<>(factory == null ? List.of(bean.getDeclaredConstructors()) : List.of(factory));
+        ReflectionUtils.doWithMethods(bean, calls::add, Definitions::isInjected);
+        List<Type> types = new ArrayList<>();
+        calls.forEach(call -> types.addAll(List.of(call.getGenericParameterTypes())));
+        ReflectionUtils.doWithFields(bean, field -> types.add(field.getGenericType()), Definitions::isInjected);
+        return types;
+    }
+
+    private static boolean isInjected(AnnotatedElement member) {
+        return Stream.of(member.getAnnotations())
+                .anyMatch(one -> INJECTING.contains(one.annotationType().getSimpleName()));
+    }
+
+    private static boolean mentions(ResolvableType point, Predicate<Class<?>> wanted) {
+        return Stream.concat(Stream.of(point, point.getComponentType()), Stream.of(point.getGenerics()))
+                .map(ResolvableType::toClass)
+                .anyMatch(wanted);
+    }
+
+    /** Tells whether a bean's class cannot be replaced by its interfaces, because other beans ask for that class. */
+    static boolean needsClass(ConfigurableListableBeanFactory beans, String name, Class<?> actual) {
+        Predicate<Class<?>> isOwnClass =
+                type -> !type.isInterface() && type != Object.class && type.isAssignableFrom(actual);
+        return Stream.of(beans.getBeanDefinitionNames())
+                        .anyMatch(other -> !other.equals(name) && injects(beans, other, isOwnClass))
+                || isCalledByItsConfiguration(beans, name);
+    }
+
+    /** A subclass of Spring answers such a call with the bean, which must then have the method's type. */
+    private static boolean isCalledByItsConfiguration(ConfigurableListableBeanFactory beans, String name) {
+        Method factory = factoryMethod(beans, name);
+        String owner = beans.getMergedBeanDefinition(name).getFactoryBeanName();
+        Class<?> subclass = owner == null ? null : beans.getType(owner, false);
+        if (factory == null || subclass == null || ClassUtils.getUserClass(subclass) == subclass) {
+            return false;
+        }
+        return calls(ClassUtils.getUserClass(subclass), factory) || calls(factory.getDeclaringClass(), factory);
+    }
+
+    /** A class that cannot be read counts as a caller, so that its bean keeps its type. */
+    private static boolean calls(Class<?> caller, Method method) {
+        String signature = org.springframework.asm.Type.getMethodDescriptor(method);
+        AtomicBoolean isCalled = new AtomicBoolean();
+        MethodVisitor code = new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
+            @Override
+            public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+                if (name.equals(method.getName()) && descriptor.equals(signature)) {
+                    isCalled.set(true);
+                }
+            }
+        };
+        ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
+            @Override
+            public MethodVisitor visitMethod(
+                    int access, String name, String descriptor, String generics, String[] exceptions) {
+                return code;
+            }
+        };
+        try (InputStream bytes = caller.getResourceAsStream(ClassUtils.getClassFileName(caller))) {
+            new ClassReader(bytes).accept(methods, ClassReader.SKIP_DEBUG);
+            return isCalled.get();
+        } catch (IOException | IllegalArgumentException unreadable) {
+            return true;
+        }
+    }
+
+    private static @Nullable Method factoryMethod(ConfigurableListableBeanFactory beans, String name) {
+        return beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition merged
+                ? merged.getResolvedFactoryMethod()
+                : null;
+    }
+}

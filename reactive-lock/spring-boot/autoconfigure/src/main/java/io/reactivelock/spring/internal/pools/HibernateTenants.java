@@ -1,0 +1,147 @@
+package io.reactivelock.spring.internal.pools;
+
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
+import org.hibernate.engine.jdbc.connections.spi.MultiTenantConnectionProvider;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.beans.BeanUtils;
+import org.springframework.jdbc.datasource.AbstractDataSource;
+import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Hibernate's provider of the tenants' connections. If it only selects a pool, that pool is fenced. Any other provider is a
+ * router whose targets nobody can list, and still prepares and releases each connection. Loaded only with Hibernate and
+ * spring-orm. Thread-safe.
+ */
+final class HibernateTenants extends AbstractDataSource {
+    private static final String SETTING = "hibernate.multi_tenant_connection_provider";
+
+    private final MultiTenantConnectionProvider<Object> provider;
+    private final @Nullable Method selection;
+    private final Map<Object, Target> targets = new ConcurrentHashMap<>();
+    private final ThreadLocal<@Nullable Object> tenant = new ThreadLocal<>();
+
+    /** The first pool of a tenant, and the object to use in its place. */
+    private record Target(Object pool, DataSource fenced) {}
+
+    private HibernateTenants(MultiTenantConnectionProvider<Object> provider) {
+        this.provider = provider;
+        Class<?> selecting = AbstractDataSourceBasedMultiTenantConnectionProviderImpl.class;
+        Method lending = ClassUtils.getMethod(provider.getClass(), "getConnection", Object.class);
+        this.selection = lending.getDeclaringClass() == selecting
+                ? ReflectionUtils.findMethod(selecting, "selectDataSource", Object.class)
+                : null;
+        if (selection != null) {
+            ReflectionUtils.makeAccessible(selection);
+        }
+    }
+
+    /** Returns the provider of a factory that is about to start, and empty for any other bean. */
+    @SuppressWarnings("unchecked") // Hibernate passes the tenants of the application's own resolver
+    static Optional<HibernateTenants> of(Object bean, @Nullable ClassLoader loader) {
+        return bean instanceof AbstractEntityManagerFactoryBean factory
+                        && instance(factory.getJpaPropertyMap().get(SETTING), loader)
+                                instanceof MultiTenantConnectionProvider<?> provider
+                ? Optional.of(new HibernateTenants((MultiTenantConnectionProvider<Object>) provider))
+                : Optional.empty();
+    }
+
+    /**
+     * Gives the factory a provider that lends through fences.
+     *
+     * @param own the fence on this source
+     * @param fencePool gets a tenant and its pool, and returns the object to use in the place of that pool
+     */
+    void install(Object factory, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool) {
+        own.lendsAlone(() -> String.valueOf(tenant.get()));
+        ProxyFactory proxy = new ProxyFactory(provider);
+        proxy.addAdvice((MethodInterceptor) call -> {
+            Object wanted = call.getArguments().length == 1 ? call.getArguments()[0] : null;
+            return wanted != null && call.getMethod().getName().equals("getConnection")
+                    ? lend(wanted, own, fencePool)
+                    : call.proceed();
+        });
+        ((AbstractEntityManagerFactoryBean) factory)
+                .getJpaPropertyMap()
+                .put(SETTING, proxy.getProxy(provider.getClass().getClassLoader()));
+    }
+
+    private Connection lend(Object wanted, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool)
+            throws SQLException {
+        if (selection != null && ReflectionUtils.invokeMethod(selection, provider, wanted) instanceof DataSource pool) {
+            Target first = targets.computeIfAbsent(wanted, key -> new Target(pool, fencePool.apply(key, pool)));
+            if (first.pool() == pool) { // a provider may create a source for each call, and each fence would stay
+                return first.fenced().getConnection();
+            }
+        }
+        tenant.set(wanted);
+        try {
+            return own.lend(new Object[0]);
+        } finally {
+            tenant.remove();
+        }
+    }
+
+    /** The setting can also be a class or its name. Hibernate itself reports a name that does not exist. */
+    private static @Nullable Object instance(@Nullable Object setting, @Nullable ClassLoader loader) {
+        Object type = setting instanceof String name && ClassUtils.isPresent(name, loader)
+                ? ClassUtils.resolveClassName(name, loader)
+                : setting;
+        return type instanceof Class<?> known && ClassUtils.hasConstructor(known)
+                ? BeanUtils.instantiateClass(known)
+                : type;
+    }
+
+    static Class<?> providerType() {
+        return MultiTenantConnectionProvider.class;
+    }
+
+    /** Hibernate releases a tenant's connection through the provider. The guard only closes its own. */
+    @Override
+    public Connection getConnection() throws SQLException {
+        Object wanted = tenant.get();
+        return wanted != null ? provider.getConnection(wanted) : releasedByClose(provider.getAnyConnection());
+    }
+
+    @Override
+    public Connection getConnection(String user, String password) throws SQLException {
+        throw new SQLFeatureNotSupportedException("the provider of the tenants chooses the login");
+    }
+
+    private Connection releasedByClose(Connection any) {
+        InvocationHandler calls = (self, method, arguments) -> {
+            if (method.getName().equals("close")) {
+                provider.releaseAnyConnection(any);
+                return null;
+            }
+            return invoke(any, method, arguments);
+        };
+        return (Connection)
+                Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Connection.class}, calls);
+    }
+
+    private static @Nullable Object invoke(Connection target, Method method, Object @Nullable [] arguments)
+            throws Throwable {
+        try {
+            return method.invoke(target, arguments);
+        } catch (InvocationTargetException e) {
+            throw Objects.requireNonNullElse(e.getCause(), e);
+        }
+    }
+}

@@ -1,0 +1,103 @@
+package io.reactivelock.spring.internal.pools;
+
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
+import java.sql.Statement;
+import java.time.Duration;
+
+/**
+ * The questions that a fence sends on a connection before its borrower gets it.
+ *
+ * @param limit the longest wait for a reply
+ */
+record JdbcQuestions(Duration limit) {
+    /**
+     * Asks whether a connection can be fenced.
+     *
+     * @param isShared whether the connection is in the transaction of a wrapper, which the question must not end
+     */
+    GuardAccess access(Connection connection, boolean isShared) throws SQLException {
+        String sql = GuardAccess.query(connection.getMetaData().getDatabaseProductName());
+        if (sql == null) {
+            return GuardAccess.of(PoolState.OTHER_PRODUCT);
+        }
+        return GuardAccess.parse(isShared ? reply(connection, sql) : text(connection, sql), connection.isReadOnly());
+    }
+
+    /** Returns the one value of a query, and leaves no transaction open, even after a failure. */
+    String text(Connection connection, String query) throws SQLException {
+        Undo end = () -> {
+            if (!connection.isClosed() && !connection.getAutoCommit()) {
+                connection.rollback();
+            }
+        };
+        Undo restore = limitNetwork(connection);
+        try (restore;
+                end) {
+            return send(connection, query);
+        }
+    }
+
+    private String reply(Connection connection, String query) throws SQLException {
+        Undo restore = limitNetwork(connection);
+        try (restore) {
+            return send(connection, query);
+        }
+    }
+
+    private String send(Connection connection, String query) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            if (networkTimeout(connection) < 0) {
+                statement.setQueryTimeout(seconds());
+            }
+            try (ResultSet rows = statement.executeQuery(query)) {
+                rows.next();
+                return rows.getString(1);
+            }
+        }
+    }
+
+    /** A statement's own timeout needs a server that answers, so it serves only sources that lack this one. */
+    private Undo limitNetwork(Connection connection) throws SQLException {
+        int before = networkTimeout(connection);
+        int wanted = (int) Math.min(Integer.MAX_VALUE, Math.max(1, limit.toMillis()));
+        if (before < 0 || (before > 0 && before <= wanted)) {
+            return () -> {};
+        }
+        connection.setNetworkTimeout(Runnable::run, wanted);
+        return () -> {
+            if (!connection.isClosed()) {
+                connection.setNetworkTimeout(Runnable::run, before);
+            }
+        };
+    }
+
+    /** Returns -1 if the source has no such setting. */
+    private static int networkTimeout(Connection connection) throws SQLException {
+        try {
+            return connection.getNetworkTimeout();
+        } catch (SQLFeatureNotSupportedException | UnsupportedOperationException absent) {
+            return -1;
+        }
+    }
+
+    /** Tells whether a failed question was rejected, and has not been lost with its connection. */
+    boolean wasRejected(Connection connection) {
+        try {
+            return connection.isValid(seconds());
+        } catch (SQLException broken) {
+            return false;
+        }
+    }
+
+    private int seconds() {
+        return (int) Math.min(Integer.MAX_VALUE, Math.max(1, limit.toSeconds()));
+    }
+
+    private interface Undo extends AutoCloseable {
+        @Override
+        void close() throws SQLException;
+    }
+}

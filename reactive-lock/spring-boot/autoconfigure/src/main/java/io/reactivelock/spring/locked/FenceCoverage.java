@@ -1,0 +1,171 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.pools.FencedPools;
+import io.reactivelock.spring.internal.pools.PoolPostProcessor;
+import io.reactivelock.spring.locked.LockScope.GuardedScope;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Decides for each locked method whether a pool can see its lease. It reads only bean definitions, and asks no database.
+ * A method that passes is watched, because its writes can still take a way that no definition shows.
+ *
+ * <pre>
+ * the method                                          fenced = TRUE    by default
+ * --------------------------------------------------  ---------------  ----------
+ * has the guard of another store, or there is no pool  is left alone    is left alone
+ * has no fenced pool that can see its lease           stops the start  warns
+ * the same, but its bean can hand the lease over      warns            warns
+ * any other                                           is watched       is watched
+ * </pre>
+ */
+final class FenceCoverage {
+    private final ConfigurableListableBeanFactory beans;
+
+    // Guarded by this
+    private @Nullable List<Runnable> beforeStart = new ArrayList<>();
+
+    FenceCoverage(ConfigurableListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /**
+     * Judges a method at the start, or at once if the start is over.
+     *
+     * @throws InvalidLockedException if the method demands a fence that it cannot have
+     */
+    MethodFence of(Method method, Class<?> targetClass, List<MergedAnnotation<Locked>> annotations) {
+        MethodFence fence = new MethodFence();
+        if (beans.containsBean(FencedPools.NAME)) {
+            Runnable judge = () -> new Verdict(beans, method, targetClass).apply(annotations, fence);
+            if (!postpone(judge)) {
+                judge.run();
+            }
+        }
+        return fence;
+    }
+
+    private synchronized boolean postpone(Runnable judge) {
+        return beforeStart != null && beforeStart.add(judge);
+    }
+
+    /** Runs when all pools that are not lazy exist. */
+    void start() {
+        List<Runnable> waiting;
+        synchronized (this) {
+            waiting = beforeStart == null ? List.of() : beforeStart;
+            beforeStart = null;
+        }
+        waiting.forEach(Runnable::run);
+    }
+
+    /** A class of its own, so that the JVM loads it only with a guard. */
+    private record Verdict(ConfigurableListableBeanFactory beans, Method method, Class<?> targetClass) {
+        private static final String OF_JDBC = "fencedDataSources";
+        private static final String OF_R2DBC = "fencedConnectionFactories";
+        private static final String R2DBC_GUARD = "io.reactivelock.fencing.r2dbc.R2dbcFencingGuard";
+        private static final String BLOCKING_CLIENT = "io.reactivelock.blocking.BlockingLockClient";
+
+        void apply(List<MergedAnnotation<Locked>> annotations, MethodFence fence) {
+            FencedPools pools = beans.getBean(FencedPools.NAME, FencedPools.class);
+            List<MergedAnnotation<Locked>> fenced = annotations.stream()
+                    .filter(each -> fencing(each) != Locked.Fencing.FALSE && !hasOtherStore(each))
+                    .toList();
+            if (fenced.isEmpty() || !pools.isOn()) {
+                return;
+            }
+            pools.use(beans);
+            String name = ClassUtils.getQualifiedMethodName(method, targetClass);
+            boolean isWatched = fenced.size() == annotations.size();
+            for (MergedAnnotation<Locked> annotation : fenced) {
+                String reason = obstacle(annotation).orElse(null);
+                if (reason != null && fencing(annotation) == Locked.Fencing.TRUE && !canHandOver()) {
+                    throw InvalidLockedException.of(
+                            annotation,
+                            method,
+                            "it has fenced = TRUE, but " + reason,
+                            "Apply that remedy. If your code passes the token to a guard itself, remove fenced = TRUE,"
+                                    + " or inject that guard into the method's bean.");
+                }
+                if (reason != null) {
+                    pools.methods().report(name, reason + ". If it writes nothing, set fenced = FALSE");
+                    isWatched = false;
+                }
+            }
+            if (isWatched) {
+                fence.watchWith(pools.methods().watch(name));
+            }
+        }
+
+        private static Locked.Fencing fencing(MergedAnnotation<Locked> annotation) {
+            return annotation.getEnum("fenced", Locked.Fencing.class);
+        }
+
+        private boolean hasOtherStore(MergedAnnotation<Locked> annotation) {
+            return GuardedScope.chosen(annotation, beans)
+                    .filter(guard -> driverOf(guard).isEmpty())
+                    .isPresent();
+        }
+
+        private Optional<String> driverOf(FencingGuard guard) {
+            if (guard.fence() instanceof DataSource) {
+                return Optional.of(OF_JDBC);
+            }
+            return isA(guard.getClass(), R2DBC_GUARD) ? Optional.of(OF_R2DBC) : Optional.empty();
+        }
+
+        private Optional<String> obstacle(MergedAnnotation<Locked> annotation) {
+            boolean isBlocking = BlockingResult.isBlocking(method);
+            String own = isBlocking ? OF_JDBC : OF_R2DBC;
+            Optional<PoolPostProcessor<?>> ofMethod = withPools(own);
+            if (ofMethod.isPresent()) {
+                return ofMethod.get().obstacle(annotation.getString("guard").isEmpty());
+            }
+            boolean hasOwnGuard = GuardedScope.chosen(annotation, beans)
+                    .flatMap(this::driverOf)
+                    .filter(own::equals)
+                    .isPresent();
+            if (hasOwnGuard || withPools(isBlocking ? OF_R2DBC : OF_JDBC).isEmpty()) {
+                return Optional.empty();
+            }
+            return Optional.of(
+                    isBlocking
+                            ? "the lease of a blocking method stays on its thread, where no R2DBC pool can see it; return"
+                                    + " a Mono or a Flux, or add fencing-guard-jdbc for writes through JDBC"
+                            : "the lease of a reactive or suspending method stays in the Reactor Context, where no JDBC"
+                                    + " pool can see it; put @Locked on a blocking method, and call that one");
+        }
+
+        private Optional<PoolPostProcessor<?>> withPools(String driver) {
+            return beans.containsLocalBean(driver)
+                            && beans.getBean(driver) instanceof PoolPostProcessor<?> found
+                            && !found.names().isEmpty()
+                    ? Optional.of(found)
+                    : Optional.empty();
+        }
+
+        /** Tells whether the bean has the means to present its token without the help of a pool. */
+        private boolean canHandOver() {
+            List<Class<?>> fields = new ArrayList<>();
+            ReflectionUtils.doWithFields(targetClass, field -> fields.add(field.getType()));
+            return fields.stream()
+                    .anyMatch(type -> FencingGuard.class.isAssignableFrom(type) || isA(type, BLOCKING_CLIENT));
+        }
+
+        private boolean isA(Class<?> type, String optional) {
+            ClassLoader loader = beans.getBeanClassLoader();
+            return ClassUtils.isPresent(optional, loader)
+                    && ClassUtils.resolveClassName(optional, loader).isAssignableFrom(type);
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.spring.Locked;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Finds the locked methods that a proxy of interfaces does not have. Only the bean itself can call them, and such a call
+ * takes no lock. A caller that holds the lock already is correct, so only {@code fenced = TRUE} stops the start.
+ */
+final class InterfaceProxies {
+    private static final Logger LOG = Loggers.getLogger(Locked.class);
+    private static final String RULE =
+            "Spring proxies only the bean's interfaces, and none declares this method, so it runs without its lock";
+    private static final String ACTION = "Declare it in an interface or set spring.aop.proxy-target-class=true, and call it"
+            + " from another bean.";
+
+    private final Set<Method> warned = ConcurrentHashMap.newKeySet();
+
+    void check(Class<?> userClass, Class<?> proxyClass) {
+        Set<Method> locked = LockedAnnotations.methods(userClass);
+        if (locked.isEmpty()) {
+            return;
+        }
+        Set<Method> reached = Stream.of(proxyClass.getInterfaces())
+                .flatMap(type -> Stream.of(type.getMethods()))
+                .map(method -> AopUtils.getMostSpecificMethod(method, userClass))
+                .collect(Collectors.toSet());
+        locked.stream().filter(method -> !reached.contains(method)).forEach(method -> report(method, userClass));
+    }
+
+    /** An annotation on the type also covers setters and helpers, which nobody has asked to lock. */
+    private void report(Method method, Class<?> userClass) {
+        List<MergedAnnotation<Locked>> annotations = LockedAnnotations.find(method, userClass).stream()
+                .filter(annotation -> annotation.getSource() instanceof Method)
+                .toList();
+        for (MergedAnnotation<Locked> annotation : annotations) {
+            if (annotation.getEnum("fenced", Locked.Fencing.class) == Locked.Fencing.TRUE) {
+                throw InvalidLockedException.of(annotation, method, RULE, ACTION);
+            }
+        }
+        if (!annotations.isEmpty() && warned.add(method)) {
+            LOG.warn(InvalidLockedException.where(annotations.get(0), method) + RULE + ". " + ACTION);
+        }
+    }
+}

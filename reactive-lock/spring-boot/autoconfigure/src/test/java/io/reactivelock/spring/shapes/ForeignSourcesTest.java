@@ -1,0 +1,106 @@
+package io.reactivelock.spring.shapes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.spring.internal.pools.PoolState;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+
+/** Sources of other libraries that own the transaction, or that parse each statement. */
+@Tag("nightly")
+class ForeignSourcesTest {
+    private final JdbcShop shop = new JdbcShop();
+    private final Site main = Site.shared("main");
+    private final String sku = Site.newSku();
+
+    @AfterEach
+    void stop() {
+        shop.close();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void refusesLockedWorkInTheTransactionOfAnUnknownWrapper(boolean handlesClose) {
+        SharingSource source = new SharingSource(shop.pool(main), handlesClose);
+        shop.start(source);
+        String earlier = Site.newSku();
+
+        source.inTransaction(() -> {
+            shop.sale("plain", earlier).run();
+            assertThatThrownBy(() -> shop.sales().locked(sku, shop.sale("plain", sku)))
+                    .hasStackTraceContaining("cannot use the pool 'dataSource': it lends the connection of a transaction");
+            shop.sale("plain", earlier).run();
+        });
+
+        assertThat(main.sold("plain", earlier)).as("the wrapper's other writes").isEqualTo(2);
+        assertThat(main.sold("plain", sku)).isZero();
+        shop.sales().transactional(sku, shop.sale("plain", sku));
+        assertThat(main.sold("plain", sku)).isOne();
+        assertThat(Applications.pools(shop.context())).containsEntry("dataSource", PoolState.SHARED);
+    }
+
+    @Test
+    void fencesAnUnknownWrapperOfAPoolWithoutAutoCommit() {
+        HikariDataSource pool = shop.pool(main);
+        pool.setAutoCommit(false);
+        shop.start(before(pool, sql -> {}));
+
+        shop.sales().transactional(sku, shop.sale("plain", sku));
+
+        assertThatThrownBy(() -> shop.sales().transactional(sku, shop.staleSale(main, sku)))
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(main.sold("plain", sku)).isOne();
+    }
+
+    @Test
+    void theDependencyAloneSendsNoSql() {
+        List<String> sent = new CopyOnWriteArrayList<>();
+        try (ConfigurableApplicationContext context = Applications.start(
+                beans -> JdbcShop.primary(beans, () -> before(main.driver(), sent::add)),
+                "reactive-lock.initialize-schema=never")) {
+            new JdbcTemplate(context.getBean(DataSource.class)).execute("SELECT 1");
+        }
+
+        assertThat(sent).containsExactly("SELECT 1");
+    }
+
+    @Test
+    void namesASourceThatRejectsTheGuardsSqlAndLeavesItToOtherCode() {
+        shop.start(beans -> {
+            JdbcShop.primary(beans, () -> shop.pool(main));
+            beans.registerBean("second", DataSource.class, () -> before(shop.pool(main), sql -> {
+                if (sql.contains("pg_catalog")) {
+                    throw new UnsupportedOperationException("the parser does not know this SQL");
+                }
+            }));
+        });
+
+        shop.sale("plain", sku).run();
+        assertThatThrownBy(() -> shop.sales().locked(sku, shop.sale("plain", sku)))
+                .hasStackTraceContaining("cannot use the pool 'second': it rejects the guard's SQL");
+        shop.sales().locked(sku, () -> HeldLock.unfenced(() -> shop.sql().update(Site.sale("plain", sku))));
+
+        assertThat(main.sold("plain", sku)).isEqualTo(2);
+        assertThat(Applications.pools(shop.context())).containsEntry("second", PoolState.REJECTS_SQL);
+    }
+
+    private static DataSource before(DataSource pool, Consumer<String> parser) {
+        return ProxyDataSourceBuilder.create(pool)
+                .beforeQuery((call, queries) -> queries.forEach(query -> parser.accept(query.getQuery())))
+                .build();
+    }
+}
