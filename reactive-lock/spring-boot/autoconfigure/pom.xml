@@ -390,6 +390,13 @@
       <artifactId>spring-messaging</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- a retry whose default order is inside the lock -->
+    <dependency>
+      <groupId>org.springframework.retry</groupId>
+      <artifactId>spring-retry</artifactId>
+      <version>${spring-retry.version}</version>
+      <scope>test</scope>
+    </dependency>
     <!-- other return types of locked methods -->
     <dependency>
       <groupId>org.jetbrains.kotlinx</groupId>

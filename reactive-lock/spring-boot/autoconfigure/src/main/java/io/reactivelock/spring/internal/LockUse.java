@@ -58,13 +58,15 @@ public final class LockUse {
         }
         Class<?> type = ClassUtils.resolveClassName(typeName, loader);
         List<String> names = List.of(beans.getBeanNamesForType(type, true, false));
-        Stream<String> created =
-                names.stream().flatMap(name -> Stream.concat(Stream.of(name), Stream.of(beans.getDependentBeans(name))));
+        Stream<String> created = names.stream()
+                .flatMap(name -> Stream.concat(Stream.of(name), Stream.of(beans.getDependentBeans(name))));
         Stream<String> lazy = Stream.of(beans.getBeanDefinitionNames())
-                .filter(name -> !beans.containsSingleton(name) && Definitions.injects(beans, name, type::isAssignableFrom));
+                .filter(name ->
+                        !beans.containsSingleton(name) && Definitions.injects(beans, name, type::isAssignableFrom));
         return !names.isEmpty()
                 && Stream.concat(created, lazy)
-                        .anyMatch(name -> !OF_STARTER.matcher(definer(beans, name)).matches());
+                        .anyMatch(name ->
+                                !OF_STARTER.matcher(definer(beans, name)).matches());
     }
 
     /** Returns the name of the class whose method defines a bean, or an empty text. */

@@ -20,8 +20,8 @@ final class InterfaceProxies {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
     private static final String RULE =
             "Spring proxies only the bean's interfaces, and none declares this method, so it runs without its lock";
-    private static final String ACTION = "Declare it in an interface or set spring.aop.proxy-target-class=true, and call it"
-            + " from another bean.";
+    private static final String ACTION =
+            "Declare it in an interface or set spring.aop.proxy-target-class=true, and call it" + " from another bean.";
 
     private final Set<Method> warned = ConcurrentHashMap.newKeySet();
 

@@ -63,7 +63,9 @@ final class ProxyChecker implements BeanPostProcessor, SmartInitializingSingleto
     }
 
     private void checkInterfaces(@Nullable Object bean) {
-        if (bean instanceof Advised proxy && AopUtils.isJdkDynamicProxy(proxy) && AdvisedAnnotation.LOCKED.isObeyedBy(proxy, beans)) {
+        if (bean instanceof Advised proxy
+                && AopUtils.isJdkDynamicProxy(proxy)
+                && AdvisedAnnotation.LOCKED.isObeyedBy(proxy, beans)) {
             interfaces.check(ClassUtils.getUserClass(AopProxyUtils.ultimateTargetClass(proxy)), proxy.getClass());
         }
     }
@@ -71,7 +73,8 @@ final class ProxyChecker implements BeanPostProcessor, SmartInitializingSingleto
     /** Checks the lazy beans against the proxies that Spring will give them. An interface tells too little about its bean. */
     @Override
     public void afterSingletonsInstantiated() {
-        if (!(beans.getSingleton(AopConfigUtils.AUTO_PROXY_CREATOR_BEAN_NAME) instanceof AbstractAutoProxyCreator creator)) {
+        if (!(beans.getSingleton(AopConfigUtils.AUTO_PROXY_CREATOR_BEAN_NAME)
+                instanceof AbstractAutoProxyCreator creator)) {
             return;
         }
         LockedAnnotations.uncreated(beans).forEach((name, type) -> {

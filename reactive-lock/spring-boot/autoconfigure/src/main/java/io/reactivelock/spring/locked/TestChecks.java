@@ -39,9 +39,10 @@ final class TestChecks {
     static LockRequest above(LockRequest request, FencingGuard guard) {
         return HeldLock.current(request.name()).isPresent()
                 ? request
-                : request.tokenAbove(BlockingCalls.awaitUninterruptibly(besidePool(guard).highestToken(request.name()))
-                        .map(FencingToken::value)
-                        .orElse(0L));
+                : request.tokenAbove(
+                        BlockingCalls.awaitUninterruptibly(besidePool(guard).highestToken(request.name()))
+                                .map(FencingToken::value)
+                                .orElse(0L));
     }
 
     static Work<Optional<Object>, Throwable> before(Work<Optional<Object>, Throwable> work, FencingGuard guard) {

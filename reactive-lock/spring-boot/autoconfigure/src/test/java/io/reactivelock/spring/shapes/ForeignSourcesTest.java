@@ -42,7 +42,8 @@ class ForeignSourcesTest {
         source.inTransaction(() -> {
             shop.sale("plain", earlier).run();
             assertThatThrownBy(() -> shop.sales().locked(sku, shop.sale("plain", sku)))
-                    .hasStackTraceContaining("cannot use the pool 'dataSource': it lends the connection of a transaction");
+                    .hasStackTraceContaining(
+                            "cannot use the pool 'dataSource': it lends the connection of a transaction");
             shop.sale("plain", earlier).run();
         });
 
@@ -82,11 +83,14 @@ class ForeignSourcesTest {
     void namesASourceThatRejectsTheGuardsSqlAndLeavesItToOtherCode() {
         shop.start(beans -> {
             JdbcShop.primary(beans, () -> shop.pool(main));
-            beans.registerBean("second", DataSource.class, () -> before(shop.pool(main), sql -> {
-                if (sql.contains("pg_catalog")) {
-                    throw new UnsupportedOperationException("the parser does not know this SQL");
-                }
-            }));
+            beans.registerBean(
+                    "second",
+                    DataSource.class,
+                    () -> before(shop.pool(main), sql -> {
+                        if (sql.contains("pg_catalog")) {
+                            throw new UnsupportedOperationException("the parser does not know this SQL");
+                        }
+                    }));
         });
 
         shop.sale("plain", sku).run();

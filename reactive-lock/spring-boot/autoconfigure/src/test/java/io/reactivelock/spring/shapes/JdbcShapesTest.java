@@ -154,13 +154,19 @@ class JdbcShapesTest {
             case POOL_OF_A_CLIENT -> {
                 withBean(JdbcClient.class, () -> JdbcClient.create(shop.pool(main)));
                 send = sql -> {
-                    JdbcClient.StatementSpec statement = shop.context().getBean(JdbcClient.class).sql(sql);
-                    assertThat(sql.startsWith("SELECT") ? statement.query().listOfRows().size() : statement.update()).isPositive();
+                    JdbcClient.StatementSpec statement =
+                            shop.context().getBean(JdbcClient.class).sql(sql);
+                    assertThat(
+                                    sql.startsWith("SELECT")
+                                            ? statement.query().listOfRows().size()
+                                            : statement.update())
+                            .isPositive();
                 };
             }
             case SHARING_ON_A_BEAN -> {
                 aboveBean(shop.pool(main), pool -> new SharingSource(pool, false));
-                ownTransaction = work -> shop.context().getBean(SharingSource.class).inTransaction(work);
+                ownTransaction =
+                        work -> shop.context().getBean(SharingSource.class).inTransaction(work);
             }
             case TENANT_OF_DYNAMIC -> startDynamic(Map.of("master", item(main), "b", item(other)));
             case TENANT_ADDED_TO_A_DYNAMIC_GROUP -> {
@@ -255,8 +261,10 @@ class JdbcShapesTest {
             return factory;
         });
         send = sql -> {
-            SessionFactory factory = shop.context().getBean(EntityManagerFactory.class).unwrap(SessionFactory.class);
-            try (Session session = factory.withOptions().tenantIdentifier((Object) "b").openSession()) {
+            SessionFactory factory =
+                    shop.context().getBean(EntityManagerFactory.class).unwrap(SessionFactory.class);
+            try (Session session =
+                    factory.withOptions().tenantIdentifier((Object) "b").openSession()) {
                 session.doWork(connection -> {
                     try (Statement statement = connection.createStatement()) {
                         statement.execute(sql);
@@ -267,7 +275,8 @@ class JdbcShapesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"TRANSACTION_AWARE, EAGER", "SECOND_POOL, LAZY", "TENANT_BEHIND_LAZY, EAGER", "TENANT_OF_DYNAMIC, MYSQL"})
+    @CsvSource({"TRANSACTION_AWARE, EAGER", "SECOND_POOL, LAZY", "TENANT_BEHIND_LAZY, EAGER", "TENANT_OF_DYNAMIC, MYSQL"
+    })
     void isFenced(Shape shape, Variant variant) {
         Function<String, Site> sites = variant == Variant.MYSQL ? Site::sharedOnMySql : Site::shared;
         main = sites.apply("main");
@@ -299,10 +308,12 @@ class JdbcShapesTest {
         }
         Consumer<Runnable> own = ownTransaction;
         if (own != null) {
-            methods.add((sku, work) -> sales.locked(sku, () -> own.accept(() -> {
-                send.accept("SELECT 1"); // the work then gets a connection that the wrapper has kept
-                work.run();
-            })));
+            methods.add((sku, work) -> sales.locked(
+                    sku,
+                    () -> own.accept(() -> {
+                        send.accept("SELECT 1"); // the work then gets a connection that the wrapper has kept
+                        work.run();
+                    })));
         }
         return methods;
     }

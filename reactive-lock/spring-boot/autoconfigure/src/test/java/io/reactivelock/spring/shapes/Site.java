@@ -39,7 +39,13 @@ record Site(String host, int port, String name, String user, String password, bo
             created.execute(
                     "CREATE TABLE plain (sku varchar(80) PRIMARY KEY, sold int NOT NULL)",
                     "CREATE TABLE `strict` LIKE plain");
-            return new Site(created.host(), created.port(), created.name(), created.username(), created.password(), true)
+            return new Site(
+                            created.host(),
+                            created.port(),
+                            created.name(),
+                            created.username(),
+                            created.password(),
+                            true)
                     .withGuard();
         });
     }
@@ -70,7 +76,8 @@ record Site(String host, int port, String name, String user, String password, bo
     }
 
     String jdbcUrl() {
-        return (isMySql ? "jdbc:mariadb://%s:%d/%s?allowPublicKeyRetrieval=true" : "jdbc:postgresql://%s:%d/%s").formatted(host, port, name);
+        return (isMySql ? "jdbc:mariadb://%s:%d/%s?allowPublicKeyRetrieval=true" : "jdbc:postgresql://%s:%d/%s")
+                .formatted(host, port, name);
     }
 
     String r2dbcUrl() {

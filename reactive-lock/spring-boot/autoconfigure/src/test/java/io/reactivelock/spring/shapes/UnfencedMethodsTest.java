@@ -251,7 +251,9 @@ class UnfencedMethodsTest {
 
         assertThat(unfenced(shop.context())).containsExactly("Sales.locked");
         assertThat(health()).containsKey("unfencedMethods");
-        assertThat(output.getAll()).containsOnlyOnce("Sales.locked is not fenced").contains("set fenced = FALSE");
+        assertThat(output.getAll())
+                .containsOnlyOnce("Sales.locked is not fenced")
+                .contains("set fenced = FALSE");
         shop.sales().locked(sku, () -> shop.sql().execute("SELECT 1"));
         assertThat(unfenced(shop.context())).isEmpty();
     }

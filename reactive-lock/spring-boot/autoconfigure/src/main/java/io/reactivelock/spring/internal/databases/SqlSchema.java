@@ -47,8 +47,9 @@ public enum SqlSchema {
     /** Codes for a missing privilege, and each PostgreSQL schema's own state for "not the owner". */
     private static final Set<String> FORBIDDEN = Set.of("42501", "FG009", "RL003", "1044", "1142", "1227", "1370");
 
-    private static final String WITHOUT_FIREWALL = "Remove wall from the filters of the pool that holds the locks and of"
-            + " each pool that locked code writes to. Other pools can keep it.";
+    private static final String WITHOUT_FIREWALL =
+            "Remove wall from the filters of the pool that holds the locks and of"
+                    + " each pool that locked code writes to. Other pools can keep it.";
 
     private static final boolean HAS_R2DBC =
             ClassUtils.isPresent("io.r2dbc.spi.R2dbcException", SqlSchema.class.getClassLoader());

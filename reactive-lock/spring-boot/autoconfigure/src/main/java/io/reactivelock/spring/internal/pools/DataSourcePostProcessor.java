@@ -51,7 +51,8 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
         super(beans, pools, DataSource.class, "getConnection");
         this.options = () -> options.get().observer(observers);
         this.spring = new SpringDataSources(beans.getBeanClassLoader());
-        this.hasHibernate = Stream.of(JPA, TENANTS).allMatch(type -> ClassUtils.isPresent(type, beans.getBeanClassLoader()));
+        this.hasHibernate =
+                Stream.of(JPA, TENANTS).allMatch(type -> ClassUtils.isPresent(type, beans.getBeanClassLoader()));
     }
 
     /**

@@ -78,8 +78,7 @@ public final class Definitions {
             ConfigurableListableBeanFactory beans, String name, Function<Class<?>, T> read) {
         try {
             Class<?> type = beans.getBeanDefinition(name).isAbstract() ? null : beans.getType(name, false);
-            return Optional.<Class<?>>ofNullable(type)
-                    .map(known -> read.apply(ClassUtils.getUserClass(known)));
+            return Optional.<Class<?>>ofNullable(type).map(known -> read.apply(ClassUtils.getUserClass(known)));
         } catch (BeansException | IllegalStateException | TypeNotPresentException | LinkageError unloadable) {
             return Optional.empty();
         }
@@ -87,8 +86,11 @@ public final class Definitions {
 
     /** Tells whether Spring injects a type into a bean, also inside a provider or a collection. */
     public static boolean injects(ConfigurableListableBeanFactory beans, String name, Predicate<Class<?>> wanted) {
-        return read(beans, name, type -> injected(type, factoryMethod(beans, name)).stream()
-                        .anyMatch(point -> mentions(ResolvableType.forType(point), wanted)))
+        return read(
+                        beans,
+                        name,
+                        type -> injected(type, factoryMethod(beans, name)).stream()
+                                .anyMatch(point -> mentions(ResolvableType.forType(point), wanted)))
                 .orElse(false);
     }
 

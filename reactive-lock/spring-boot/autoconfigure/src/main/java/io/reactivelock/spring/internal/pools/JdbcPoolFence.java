@@ -143,9 +143,10 @@ final class JdbcPoolFence extends PoolFence {
     }
 
     private void noteUse() {
-        pools.methods().noteUse(() -> ThreadLeases.fencedBy(source).stream()
-                .map(bound -> bound.lease().token())
-                .toList());
+        pools.methods()
+                .noteUse(() -> ThreadLeases.fencedBy(source).stream()
+                        .map(bound -> bound.lease().token())
+                        .toList());
     }
 
     private Connection borrowFromRouter(@Nullable Object[] login) throws SQLException {
@@ -285,7 +286,9 @@ final class JdbcPoolFence extends PoolFence {
         FencingGuardException refusal = new FencingGuardException(
                 FencingGuardException.Kind.PERMANENT,
                 "code under a lock cannot use the pool '" + name() + "': " + reason.explanation()
-                        + (cause == null ? "" : " (" + FencingGuardException.excerpt(String.valueOf(cause.getMessage())) + ")"),
+                        + (cause == null
+                                ? ""
+                                : " (" + FencingGuardException.excerpt(String.valueOf(cause.getMessage())) + ")"),
                 cause);
         return new SQLException(refusal.getMessage(), refusal);
     }
@@ -307,7 +310,9 @@ final class JdbcPoolFence extends PoolFence {
                     noteWrapper();
                 } else if (accessOf(connection, true, false).state() == PoolState.FENCED && isStrict()) {
                     note(new GuardAccess(
-                            PoolState.FENCED, false, query(connection, true, false).database()));
+                            PoolState.FENCED,
+                            false,
+                            query(connection, true, false).database()));
                 }
             }
         });

@@ -86,7 +86,10 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
             pools.addUnreached(name, PoolState.TURNED_OFF);
             return bean;
         }
-        if (!onlyDelegates(bean.getClass()) && !canExtend(bean.getClass()) && isDeclaredByClass(name) && !mayLoseClass(bean, name)) {
+        if (!onlyDelegates(bean.getClass())
+                && !canExtend(bean.getClass())
+                && isDeclaredByClass(name)
+                && !mayLoseClass(bean, name)) {
             pools.addUnreached(name, PoolState.FINAL_CLASS);
             return bean;
         }

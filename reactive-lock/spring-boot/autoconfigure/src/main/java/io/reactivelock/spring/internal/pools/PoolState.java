@@ -19,14 +19,17 @@ public enum PoolState {
             + " the transaction"),
     FINAL_CLASS("no proxy can extend its class; declare and inject the bean with the type DataSource or"
             + " ConnectionFactory"),
-    SHARED("it lends the connection of a transaction that it commits itself, past the fence; declare the pool below it as"
-            + " a bean, or use Spring's transactions"),
-    REJECTS_SQL("it rejects the guard's SQL, as a parser or an SQL firewall does; give locked code a pool without one, or"
-            + " name this pool in reactive-lock.fencing.exclude to accept unchecked writes"),
+    SHARED(
+            "it lends the connection of a transaction that it commits itself, past the fence; declare the pool below it as"
+                    + " a bean, or use Spring's transactions"),
+    REJECTS_SQL(
+            "it rejects the guard's SQL, as a parser or an SQL firewall does; give locked code a pool without one, or"
+                    + " name this pool in reactive-lock.fencing.exclude to accept unchecked writes"),
     TOO_EARLY(
             "it was created before the post-processors; inject an ObjectProvider into the post-processor that needs it"),
-    HIDDEN_TENANTS("Hibernate finds this provider by itself, so only its pools that are beans are fenced; put it into the"
-            + " setting hibernate.multi_tenant_connection_provider"),
+    HIDDEN_TENANTS(
+            "Hibernate finds this provider by itself, so only its pools that are beans are fenced; put it into the"
+                    + " setting hibernate.multi_tenant_connection_provider"),
     HIDDEN("its pool is out of the starter's reach; declare that pool as a bean");
 
     private final String explanation;
