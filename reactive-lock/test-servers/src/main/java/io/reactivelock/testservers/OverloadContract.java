@@ -27,9 +27,13 @@ public interface OverloadContract {
      */
     LockBackend backend();
 
-    /** Returns the number of connections that the backend may open from the pause to its recovery. Defaults to 50. */
-    default int mostLogins() {
-        return 50;
+    /**
+     * Returns whether the backend's driver gives up a connection with each request that times out, also if that request
+     * has spent its time in the driver's queue. Each waiting call may then log in once for every five seconds of the
+     * pause. Other backends may log in 50 times in all. Defaults to false.
+     */
+    default boolean logsInForEachTimeout() {
+        return false;
     }
 
     @Test
@@ -40,7 +44,8 @@ public interface OverloadContract {
             load.connect();
             proxy().delayReplies(Duration.ofMillis(200));
             double capacity = load.measureCapacity();
-            load.start(0.7 * capacity);
+            double rate = 0.7 * capacity;
+            load.start(rate);
             assertThat(load.awaitSteadyRate(Duration.ofMinutes(2)))
                     .as("a steady rate before the pause")
                     .isPresent();
@@ -51,13 +56,18 @@ public interface OverloadContract {
             proxy().releaseReplies();
             var recovery = load.awaitSteadyRate(Duration.ofSeconds(30));
             long logins = proxy().accepted() - before;
+            load.runFor(Duration.ofSeconds(3));
+            long laterLogins = proxy().accepted() - before - logins;
             load.stop();
             proxy().heal();
 
             Loggers.getLogger(getClass())
                     .info("Capacity: {} calls a second; recovery: {}; logins: {}", (int) capacity, recovery, logins);
             assertThat(recovery).as("a steady rate after the pause").isPresent();
-            assertThat(logins).as("logins since the pause").isLessThanOrEqualTo(mostLogins());
+            long pause = LockLoad.LONGER_THAN_ALL_TIMEOUTS.toSeconds();
+            long most = logsInForEachTimeout() ? Math.round(rate * (double) pause) * (pause / 5 + 1) : 50;
+            assertThat(logins).as("logins from the pause to the recovery").isLessThanOrEqualTo(most);
+            assertThat(laterLogins).as("logins after the recovery").isLessThan(10);
         }
     }
 }

@@ -64,6 +64,11 @@ class BlobRecoveryTest implements LostReplyContract, RestartContract, OverloadCo
     }
 
     @Override
+    public boolean logsInForEachTimeout() {
+        return true;
+    }
+
+    @Override
     public LockBackend backend() {
         return backend;
     }

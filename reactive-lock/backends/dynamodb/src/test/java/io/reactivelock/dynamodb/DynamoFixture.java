@@ -38,6 +38,12 @@ final class DynamoFixture {
     /** Uses dummy credentials for an emulator, and this machine's credentials for a real server. */
     static DynamoDbAsyncClient client(
             URI endpoint, @Nullable Duration attemptTimeout, ExecutionInterceptor... interceptors) {
+        // Concurrent tests share these connections, and queue for them when replies are slow.
+        return client(endpoint, attemptTimeout, ReplyDelay.rounds(64, 256), interceptors);
+    }
+
+    static DynamoDbAsyncClient client(
+            URI endpoint, @Nullable Duration attemptTimeout, int connections, ExecutionInterceptor... interceptors) {
         AwsCredentialsProvider credentials = "https".equals(endpoint.getScheme())
                 ? DefaultCredentialsProvider.builder().build()
                 : StaticCredentialsProvider.create(AwsBasicCredentials.create("test", "test"));
@@ -45,9 +51,8 @@ final class DynamoFixture {
                 .endpointOverride(endpoint)
                 .region(Region.EU_CENTRAL_1)
                 .credentialsProvider(credentials)
-                // concurrent tests share these connections, and queue for them when replies are slow
                 .httpClientBuilder(AwsCrtAsyncHttpClient.builder()
-                        .maxConcurrency(ReplyDelay.rounds(64, 256))
+                        .maxConcurrency(connections)
                         .connectionTimeout(PATIENCE)
                         .connectionAcquisitionTimeout(PATIENCE))
                 .overrideConfiguration(

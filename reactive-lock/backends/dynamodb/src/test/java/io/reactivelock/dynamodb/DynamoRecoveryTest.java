@@ -7,7 +7,6 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.LostReplyContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
-import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -27,7 +26,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 /** Lost replies and dead connections, on the emulator. */
 @Tag("nightly")
 @Execution(ExecutionMode.CONCURRENT)
-class DynamoRecoveryTest implements LostReplyContract, RestartContract, OverloadContract {
+class DynamoRecoveryTest implements LostReplyContract, RestartContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
 

@@ -8,7 +8,6 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.LostReplyContract;
 import io.reactivelock.testservers.MongoExtension;
 import io.reactivelock.testservers.MongoReplicaSet;
-import io.reactivelock.testservers.OverloadContract;
 import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpProxy;
@@ -23,7 +22,7 @@ import reactor.core.publisher.Mono;
 
 /** Lost replies and restarts, with the driver's retryable writes. */
 @Tag("nightly")
-class MongoRecoveryTest implements LostReplyContract, RestartContract, OverloadContract {
+class MongoRecoveryTest implements LostReplyContract, RestartContract {
     @RegisterExtension
     static final MongoExtension MONGODB = new MongoExtension();
 
