@@ -33,6 +33,7 @@ import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @DisplayName("@Locked with a collection in its name")
@@ -56,6 +57,11 @@ class LockedEachTest {
         @Locked(name = "item:#{#skus}", each = true, leaseTime = "10m", onBusy = Locked.OnBusy.SKIP)
         public Optional<String> skip(String... skus) {
             return Optional.of("ran");
+        }
+
+        @Locked(name = "item:#{#skus}", each = true, leaseTime = "10m")
+        public Flux<Integer> stream(List<Integer> skus) {
+            return Flux.fromIterable(skus).concatWith(Flux.never());
         }
 
         @Locked("cart")
@@ -160,10 +166,12 @@ class LockedEachTest {
 
             assertThat(bean.blocking(most, () -> HeldLock.current("item:0").isPresent()))
                     .isEqualTo(true);
-            assertThat(bean.reactive(most, Mono.just("ran")).block(PATIENCE)).isEqualTo("ran");
+            assertThat(bean.reactive(most, bean.reactive(most, Mono.just("ran"))).block(PATIENCE)).isEqualTo("ran");
+            assertThat(bean.stream(most).take(3).collectList().block(PATIENCE)).containsExactly(0, 1, 2);
+            assertThat(bean.blocking(most, () -> "released")).isEqualTo("released");
             assertThat(bean.blocking(Collections.nCopies(1_000, "a"), () -> "ran"))
                     .isEqualTo("ran");
-            assertThat(events(context)).hasSize(2 * CallLocks.MOST + 1);
+            assertThat(events(context)).hasSize(4 * CallLocks.MOST + 1);
         });
     }
 
