@@ -176,7 +176,10 @@ public @interface Locked {
          * guard's schema. Otherwise takes only the lock.
          */
         AUTO,
-        /** Always fences the call. The application fails to start without a {@code FencingGuard} bean. */
+        /**
+         * Always fences the call. The application fails to start without a {@code FencingGuard} bean, or if no pool can
+         * see the method's lease, as for a reactive method on JDBC.
+         */
         TRUE,
         /** Takes only the lock. Use it for work that writes no guarded data. */
         FALSE

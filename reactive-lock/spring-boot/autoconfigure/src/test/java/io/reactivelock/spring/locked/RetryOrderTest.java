@@ -1,0 +1,84 @@
+package io.reactivelock.spring.locked;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.spring.Locked;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.Ordered;
+import org.springframework.retry.annotation.Backoff;
+import org.springframework.retry.annotation.RetryConfiguration;
+import org.springframework.retry.annotation.Retryable;
+
+@ExtendWith(OutputCaptureExtension.class)
+class RetryOrderTest {
+    static class Shop {
+        @Retryable(backoff = @Backoff(delay = 1))
+        @Locked("item")
+        public void sell(List<Long> tokens) {
+            tokens.add(HeldLock.current().orElseThrow().token().value());
+            if (tokens.size() == 1) {
+                throw new IllegalStateException("the first try fails");
+            }
+        }
+
+        @Locked("item")
+        public void restock() {}
+    }
+
+    /** Stands for {@code @EnableRetry}, which would need AspectJ on the class path of all tests. */
+    static class Retries extends RetryConfiguration {
+        private static final long serialVersionUID = 1L;
+
+        private final int order;
+
+        Retries(int order) {
+            this.order = order;
+        }
+
+        @Override
+        public int getOrder() {
+            return order;
+        }
+    }
+
+    private static ApplicationContextRunner lazyShop(int retryOrder) {
+        return LockedContexts.withLocks()
+                .withBean(Shop.class, Shop::new, bean -> bean.setLazyInit(true))
+                .withBean(
+                        Retries.class,
+                        () -> new Retries(retryOrder),
+                        bean -> bean.setRole(BeanDefinition.ROLE_INFRASTRUCTURE));
+    }
+
+    private static List<Long> tokensOfTwoTries(Shop shop) {
+        List<Long> tokens = new CopyOnWriteArrayList<>();
+        shop.sell(tokens);
+        return tokens;
+    }
+
+    @Test
+    void warnsAtTheStartOfARetryInsideTheLock(CapturedOutput output) {
+        lazyShop(Ordered.LOWEST_PRECEDENCE - 1).run(context -> {
+            assertThat(output).contains("Shop.sell] run inside the lock", "set @EnableRetry(order = 2147482646)");
+
+            List<Long> tokens = tokensOfTwoTries(context.getBean(Shop.class));
+            assertThat(tokens).containsExactly(tokens.get(0), tokens.get(0));
+        });
+    }
+
+    @Test
+    void takesTheLockAgainWithTheAdvisedOrder(CapturedOutput output) {
+        lazyShop(2147482646).run(context -> {
+            assertThat(tokensOfTwoTries(context.getBean(Shop.class))).hasSize(2).doesNotHaveDuplicates();
+            assertThat(output).doesNotContain("run inside the lock");
+        });
+    }
+}
