@@ -166,7 +166,9 @@ class LockedEachTest {
 
             assertThat(bean.blocking(most, () -> HeldLock.current("item:0").isPresent()))
                     .isEqualTo(true);
-            assertThat(bean.reactive(most, bean.reactive(most, Mono.just("ran"))).block(PATIENCE)).isEqualTo("ran");
+            assertThat(bean.reactive(most, bean.reactive(most, Mono.just("ran")))
+                            .block(PATIENCE))
+                    .isEqualTo("ran");
             assertThat(bean.stream(most).take(3).collectList().block(PATIENCE)).containsExactly(0, 1, 2);
             assertThat(bean.blocking(most, () -> "released")).isEqualTo("released");
             assertThat(bean.blocking(Collections.nCopies(1_000, "a"), () -> "ran"))
