@@ -61,6 +61,7 @@ class LibraryInternalsTest {
             field(spring("jdbc.datasource.LazyConnectionDataSourceProxy"), "readOnlyDataSource"),
             field(spring("jdbc.datasource.lookup.AbstractRoutingDataSource"), "resolvedDataSources"),
             field(spring("jdbc.datasource.lookup.AbstractRoutingDataSource"), "resolvedDefaultDataSource"),
+            field(spring("jdbc.core.simple.DefaultJdbcClient"), "namedParamOps"),
             field(spring("r2dbc.connection.DelegatingConnectionFactory"), "targetConnectionFactory"),
             field(spring("r2dbc.connection.lookup.AbstractRoutingConnectionFactory"), "resolvedConnectionFactories"),
             field(
