@@ -170,11 +170,15 @@ class LibraryInternalsTest {
         softly.assertAll();
     }
 
-    /** The tests above would not see any other reach. The tests' own servers are no part of an application. */
+    /**
+     * The tests above would not see any other reach. The tests' own servers are no part of an application, and the starter
+     * reads the constructors of an application's own beans.
+     */
     @Test
     void onlyForeignMemberLooksUpPrivateMembers() {
         assertThat(allClasses()
                         .filter(type -> !type.getPackageName().equals("io.reactivelock.testservers"))
+                        .filter(type -> !type.getName().equals("io.reactivelock.spring.internal.pools.Definitions"))
                         .filter(type -> type.getMethodCallsFromSelf().stream()
                                 .anyMatch(call -> call.getTargetOwner().isEquivalentTo(Class.class)
                                         && call.getName().matches("getDeclared(Field|Method|Constructor)s?")))
