@@ -119,6 +119,40 @@ class RecordLockBackendTest {
     }
 
     @Test
+    @DisplayName("D1: a grant exceeds the store's floor, and is made again if that floor has reached its token")
+    void grantsAboveTheFloor() {
+        RecordStore rising = new RecordStore() {
+            private long floor = 100;
+
+            @Override
+            public long tokenFloor() {
+                return floor;
+            }
+
+            @Override
+            public Mono<LockRecord> read(String name) {
+                return store.read(name);
+            }
+
+            @Override
+            public Mono<Boolean> create(String name, LockRecord record) {
+                return store.create(name, record);
+            }
+
+            @Override
+            public Mono<Boolean> replace(String name, LockRecord expected, LockRecord record) {
+                floor = 101;
+                return record.token() > floor ? store.replace(name, expected, record) : Mono.just(false);
+            }
+        };
+        store.records.put(NAME, new LockRecord(7, null, 1, 1, 1, null));
+        RecordLockBackend floored = new RecordLockBackend(rising, Consistency.LINEARIZABLE);
+        floored.start(trueTime);
+
+        assertThat(attempt(floored, FIRST)).isEqualTo(new Granted(102, 1, false, LEASE));
+    }
+
+    @Test
     @DisplayName("A later grant, a renewal and a release take one request each; the first grant takes two")
     void sendsOneRequestPerCallAfterTheFirstGrant() {
         attempt(backend, FIRST);
