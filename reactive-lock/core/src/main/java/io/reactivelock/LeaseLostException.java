@@ -1,6 +1,7 @@
 package io.reactivelock;
 
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.shared.internal.TurnLossCause;
 
 /**
  * An exception for a lease that was lost while the work ran. The work was cancelled, but its earlier effects remain.
@@ -17,12 +18,16 @@ public final class LeaseLostException extends LockException {
      * @param loss the details of the loss
      */
     public LeaseLostException(LeaseLoss loss) {
-        super(
-                loss.name(),
-                "lease of lock '" + loss.name() + "' lost (" + loss.reason() + "), noticed "
-                        + Texts.duration(loss.noticedAfter()) + " after its validity ended; " + advice(loss.reason()),
-                loss.cause());
+        super(loss.name(), message(loss), loss.cause());
         this.loss = loss;
+    }
+
+    private static String message(LeaseLoss loss) {
+        if (loss.cause() instanceof TurnLossCause cause) {
+            return "re-entry of lock '" + loss.name() + "' lost: " + cause.getMessage();
+        }
+        return "lease of lock '" + loss.name() + "' lost (" + loss.reason() + "), noticed "
+                + Texts.duration(loss.noticedAfter()) + " after its validity ended; " + advice(loss.reason());
     }
 
     private static String advice(LeaseLoss.Reason reason) {

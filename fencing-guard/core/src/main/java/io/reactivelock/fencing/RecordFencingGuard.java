@@ -4,7 +4,11 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.turns.TurnWork;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TokenFloors;
+import io.reactivelock.shared.internal.TurnState;
+import java.util.List;
 import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -131,6 +135,7 @@ public abstract class RecordFencingGuard implements FencingGuard {
         return Mono.defer(() -> {
             long since = observation.isObserved() ? observation.moment() : 0;
             return explained("advance", resource, token, raise(resource, token))
+                    .doOnError(observation::ended)
                     .doOnSuccess(done -> observation.advanced(resource, token, since))
                     .doOnError(StaleTokenException.class, stale -> TokenFloors.refused(token, stale.highest()))
                     .onErrorStop(); // G11
@@ -176,7 +181,8 @@ public abstract class RecordFencingGuard implements FencingGuard {
     }
 
     /**
-     * Sends a write that the store applies only if the fence has exactly this token and holder.
+     * Sends a write that the store applies only if the fence has exactly this token and holder. Inside a re-entry, a
+     * cancel does not reach the write, because the next re-entry must wait for its reply.
      *
      * @param resource the name of the record
      * @param token the token
@@ -187,7 +193,12 @@ public abstract class RecordFencingGuard implements FencingGuard {
      */
     protected final <T> Mono<T> guarded(String resource, FencingToken token, Mono<T> write) {
         require(resource, token);
-        return explained("write", resource, token, write);
+        Mono<T> explained = explained("write", resource, token, write);
+        Mono<T> inTurns = Mono.deferContextual(context -> {
+            List<TurnState> turns = KnownTurns.of(token, context);
+            return turns.isEmpty() ? explained : TurnWork.toItsEnd(turns, explained);
+        });
+        return observation.isObserved() ? inTurns.doOnError(observation::ended) : inTurns;
     }
 
     /**
@@ -224,8 +235,7 @@ public abstract class RecordFencingGuard implements FencingGuard {
                                         null))
                                 .flatMap(Mono::<T>error)
                                 .onErrorStop()) // G11: a malformed fence is not an absent fence
-                .onErrorMap(e -> failure(what, resource, e))
-                .doOnError(observation::ended);
+                .onErrorMap(e -> failure(what, resource, e));
     }
 
     private static FencingException reason(String what, String resource, FencingToken token, StoredFence fence) {

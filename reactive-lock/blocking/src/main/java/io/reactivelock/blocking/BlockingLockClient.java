@@ -7,6 +7,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.Callers;
 import io.reactivelock.blocking.internal.PoolKeys;
 import io.reactivelock.blocking.internal.Wait;
 import io.reactivelock.fencing.FencingGuard;
@@ -173,7 +174,8 @@ public final class BlockingLockClient {
      */
     public <T extends @Nullable Object, E extends Throwable> T withLock(LockRequest request, Work<T, E> work) throws E {
         Objects.requireNonNull(work, "work");
-        return acquire(request).run(work, true);
+        return granted(find(request, request.waitTime(), LeaseSearch::inQueue, true), request)
+                .run(work, true);
     }
 
     /**
@@ -204,7 +206,7 @@ public final class BlockingLockClient {
      */
     public <T, E extends Throwable> Optional<T> tryWithLock(LockRequest request, Work<@Nullable T, E> work) throws E {
         Objects.requireNonNull(work, "work");
-        Optional<HeldLock> held = tryAcquire(request);
+        Optional<HeldLock> held = find(request, Duration.ZERO, LeaseSearch::untilDeadline, true);
         return held.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(held.get().run(work, true));
@@ -224,7 +226,7 @@ public final class BlockingLockClient {
     public <T extends @Nullable Object, E extends Throwable> T withLease(Lease lease, Work<T, E> work) throws E {
         Objects.requireNonNull(work, "work");
         BlockingCalls.requireBlockingThread("BlockingLockClient");
-        return bind(Objects.requireNonNull(lease, "lease"), isFencedBy).run(work, false);
+        return bind(Objects.requireNonNull(lease, "lease"), isFencedBy, true).run(work, false);
     }
 
     /**
@@ -237,7 +239,7 @@ public final class BlockingLockClient {
      */
     @CheckReturnValue
     public HeldLock acquire(LockRequest request) {
-        return find(request, request.waitTime(), LeaseSearch::inQueue).orElseThrow();
+        return granted(find(request, request.waitTime(), LeaseSearch::inQueue, false), request);
     }
 
     /**
@@ -262,11 +264,23 @@ public final class BlockingLockClient {
      */
     @CheckReturnValue
     public Optional<HeldLock> tryAcquire(LockRequest request, Duration wait) {
-        return find(request, Objects.requireNonNull(wait, "wait"), LeaseSearch::untilDeadline);
+        return find(request, Objects.requireNonNull(wait, "wait"), LeaseSearch::untilDeadline, false);
     }
 
-    private Optional<HeldLock> find(LockRequest request, Duration wait, LeaseSearch.Attempt attempt) {
+    private static HeldLock granted(Optional<HeldLock> found, LockRequest request) {
+        if (found.isPresent()) {
+            return found.get();
+        }
+        throw new IllegalStateException("lock '" + request.name() + "' is held by another task of a fork-join worker,"
+                + " which runs this task while it waits; run tasks that take locks on an executor of their own");
+    }
+
+    /** Finds nothing for a task that runs on top of the holder, because that holder cannot go on before it. (A21) */
+    private Optional<HeldLock> find(LockRequest request, Duration wait, LeaseSearch.Attempt attempt, boolean isScoped) {
         BlockingCalls.requireBlockingThread("BlockingLockClient");
+        if (request.isReentrant() && Callers.seesForeignLease(request.name())) {
+            return Optional.empty();
+        }
         LockRequest blocking = request.uncancellableWork();
         boolean isExclusive = request.permits().isEmpty();
         Optional<Lease> lease;
@@ -280,10 +294,10 @@ public final class BlockingLockClient {
             cancelled.initCause(e);
             throw cancelled;
         }
-        return lease.map(granted -> bind(granted, isExclusive ? isFencedBy : any -> false));
+        return lease.map(granted -> bind(granted, isExclusive ? isFencedBy : any -> false, isScoped));
     }
 
-    private HeldLock bind(Lease lease, Predicate<Object> fenced) {
-        return new HeldLock(BoundLease.of(lease, fenced, interruptsOnLoss));
+    private HeldLock bind(Lease lease, Predicate<Object> fenced, boolean isScoped) {
+        return new HeldLock(BoundLease.of(lease, fenced, interruptsOnLoss, isScoped));
     }
 }

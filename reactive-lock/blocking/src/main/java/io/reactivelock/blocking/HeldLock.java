@@ -4,6 +4,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.Callers;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
@@ -83,7 +84,7 @@ public final class HeldLock implements AutoCloseable {
      * @return a task for any thread
      */
     public static Runnable carrying(Runnable task) {
-        return ThreadLeases.propagating(Objects.requireNonNull(task, "task"));
+        return Callers.carrying(Objects.requireNonNull(task, "task"));
     }
 
     /**

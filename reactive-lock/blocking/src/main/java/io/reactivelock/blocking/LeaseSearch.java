@@ -5,6 +5,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.Callers;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.blocking.internal.Wait;
 import io.reactivelock.fencing.FencingGuard;
@@ -109,8 +110,8 @@ final class LeaseSearch {
     Optional<Lease> inQueue(LockRequest request) throws InterruptedException {
         return receive(
                 locks.acquire(request)
-                        .contextWrite(contextWith(ThreadLeases.named(request.name())))
-                        .onErrorMap(OwnLockException.class, own -> new OwnLockException(request.name(), "thread")),
+                        .contextWrite(contextWith(Callers.outerLease(request.name())))
+                        .onErrorMap(OwnLockException.class, own -> new OwnLockException(request, "thread")),
                 null);
     }
 
@@ -123,7 +124,7 @@ final class LeaseSearch {
     Optional<Lease> untilDeadline(LockRequest request) throws InterruptedException {
         // A lease that another thread has lent to this one can end during the wait.
         String name = request.name();
-        Context own = contextWith(request.isReentrant() ? ThreadLeases.named(name) : ThreadLeases.ownNamed(name));
+        Context own = contextWith(request.isReentrant() ? Callers.outerLease(name) : ThreadLeases.ownNamed(name));
         try {
             return untilDeadline(request, own);
         } catch (OwnLockException waitsForItself) {

@@ -16,6 +16,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.ForkJoinTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -69,6 +72,67 @@ class BlockingReentryTest {
         }
 
         assertThat(sold).hasValue(100);
+    }
+
+    /** Runs work on the only worker of a pool, which therefore runs each task that it joins itself. */
+    private static void onWorker(Runnable work) throws Exception {
+        ForkJoinPool pool = new ForkJoinPool(1);
+        try {
+            CompletableFuture.runAsync(work, pool).get(2, TimeUnit.MINUTES);
+        } finally {
+            pool.shutdown();
+        }
+    }
+
+    /** Lets the waiting worker run a task from its queue. */
+    private static void help(Runnable task) {
+        ForkJoinTask<?> queued = ForkJoinTask.adapt(task).fork();
+        ForkJoinTask.helpQuiesce();
+        queued.join();
+    }
+
+    private void reenter() {
+        locks.runWithLock(AGAIN, lease -> assertThat(lease.isReentry()).isTrue());
+    }
+
+    private void expectRefusal() {
+        assertThatIllegalStateException().isThrownBy(this::reenter).withMessageContaining("fork-join worker");
+        assertThat(locks.tryAcquire(AGAIN)).isEmpty();
+    }
+
+    @Test
+    void aTaskThatAWorkerRunsWhileItWaitsDoesNotEnter() throws Exception { // A21
+        onWorker(() -> {
+            locks.runWithLock(AGAIN, outer -> {
+                help(this::expectRefusal);
+                help(() -> locks.runWithLock(AGAIN.name("other"), other -> expectRefusal()));
+                help(() -> HeldLock.carrying(this::expectRefusal).run());
+                Runnable sibling = HeldLock.carrying(this::expectRefusal);
+                locks.runWithLock(AGAIN, turn -> help(sibling));
+            });
+            try (HeldLock held = locks.acquire(AGAIN)) {
+                assertThat(held.lease().isReentry()).isFalse();
+                help(this::expectRefusal);
+            }
+        });
+    }
+
+    @Test
+    void theOwnCodeOfAWorkerEnters() throws Exception { // A21
+        Runnable holder = () -> {
+            locks.runWithLock(AGAIN, outer -> {
+                reenter();
+                ForkJoinTask.adapt(this::reenter).invoke();
+                help(HeldLock.carrying(this::reenter));
+            });
+            try (HeldLock held = locks.acquire(AGAIN)) {
+                assertThat(held.lease().isReentry()).isFalse();
+                reenter();
+            }
+        };
+
+        onWorker(holder);
+        onWorker(() -> help(holder));
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.Lease;
+import io.reactivelock.shared.internal.TurnState;
 import java.util.Optional;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
@@ -11,9 +12,10 @@ public final class LeaseContext {
 
     private LeaseContext() {}
 
-    /** Adds the lease as the innermost, and under its lock name. */
+    /** Adds the lease as the innermost, and under its lock name. A mark spares other Contexts the search for turns. */
     public static Context put(Context context, Lease lease) {
-        return context.put(Lease.class, lease).put(new Key(lease.name()), lease);
+        Context with = context.put(Lease.class, lease).put(new Key(lease.name()), lease);
+        return lease.isReentry() ? with.put(TurnState.class, true) : with;
     }
 
     /** Removes the lease of one lock name. */

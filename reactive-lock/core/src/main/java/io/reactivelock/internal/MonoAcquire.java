@@ -26,7 +26,7 @@ final class MonoAcquire extends Mono<Lease> {
     @Override
     public void subscribe(CoreSubscriber<? super Lease> actual) {
         if (isHeldByChain(actual.currentContext())) {
-            Operators.error(actual, new OwnLockException(request.name(), "chain"));
+            Operators.error(actual, new OwnLockException(request, "chain"));
         } else {
             actual.onSubscribe(new AcquireSubscription(this, actual));
         }

@@ -1,7 +1,9 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
+import io.reactivelock.shared.internal.KnownTurns;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 
@@ -12,10 +14,24 @@ final class NestedLease extends LeaseHandle {
 
     final Turn turn;
 
+    /** Equals the outer token, and shows a guard the turn. */
+    private final FencingToken token;
+
     NestedLease(Lease outer, Turn turn) {
         super(turn.turns.grant);
         this.outer = outer;
         this.turn = turn;
+        this.token = KnownTurns.newToken(turn);
+    }
+
+    @Override
+    public FencingToken token() {
+        return token;
+    }
+
+    @Override
+    public boolean hasAdvanced(Object fence) {
+        return super.hasAdvanced(fence) && !turn.awaitsAdvance(fence);
     }
 
     @Override

@@ -43,7 +43,7 @@ final class ScopedWork {
                             held -> held.isValid() ? body : notStarted(held),
                             release,
                             this::releaseAfterFailure,
-                            release)
+                            lease.isReentry() ? this::releaseAfterCancel : release)
                     .contextWrite(context -> LeaseContext.put(context, lease));
         });
     }
@@ -55,13 +55,14 @@ final class ScopedWork {
                     .takeUntilOther(loss(lease))
                     .concatWith(lease.failIfLost().then(Mono.empty()));
             Function<Lease, Mono<Boolean>> release = this::release;
-            return Flux.usingWhen(
+            Flux<T> stream = Flux.usingWhen(
                             Mono.just(lease),
                             held -> held.isValid() ? body : notStarted(held),
                             release,
                             this::releaseAfterFailure,
-                            release)
+                            lease.isReentry() ? this::releaseAfterCancel : release)
                     .contextWrite(context -> LeaseContext.put(context, lease));
+            return lease instanceof NestedLease nested ? ReadAhead.of(nested.turn, stream) : stream;
         });
     }
 
@@ -80,6 +81,13 @@ final class ScopedWork {
     private Mono<Boolean> releaseAfterFailure(Lease lease, Throwable failure) {
         if (failure instanceof RefusedGrantException && lease instanceof RefusableLease refused) {
             refused.dropMinimumHold();
+        }
+        return release(lease);
+    }
+
+    private Mono<Boolean> releaseAfterCancel(Lease lease) {
+        if (lease instanceof NestedLease nested) {
+            nested.turn.isCancelled = true;
         }
         return release(lease);
     }

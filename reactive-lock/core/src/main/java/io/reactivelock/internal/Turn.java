@@ -1,8 +1,10 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.shared.internal.TurnState;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -16,8 +18,15 @@ import reactor.core.scheduler.Scheduler;
  * One re-entry: first a waiter with its deadline, and then the state behind a {@link NestedLease}. It forgets its
  * subscriber and the outer lease when it signals, so that an abandoned lease still stops its renewals. (C9)
  */
-final class Turn extends TimerEntry implements Subscription {
+final class Turn extends TimerEntry implements Subscription, TurnState {
+    /** Limits the memory for a stream that never ends. */
+    static final int MOST_READ_AHEAD = 100_000;
+
+    static final String COLLECT_FIRST =
+            "collect the stream before its consumer takes the lock, or move the consumer into the stream's work";
+
     final Turns turns;
+    final Thread thread = Thread.currentThread();
     final LossSignal lost = new LossSignal();
 
     // Changed under the monitor of the turns
@@ -30,6 +39,21 @@ final class Turn extends TimerEntry implements Subscription {
     LeaseLoss loss;
 
     volatile boolean hasEnded;
+    volatile long lastCommitBefore;
+    volatile boolean isFull;
+
+    /** Whether this waiter has arrived behind a stream that had emitted. */
+    boolean mayConsume;
+
+    // Set once, by the turn's own work
+    volatile boolean isCancelled;
+    volatile boolean isKept;
+    volatile boolean isLent;
+    volatile boolean hasEmitted;
+    private volatile boolean isWatched;
+
+    /** Lets the stream of this turn go on without demand. */
+    volatile Runnable readAhead = () -> {};
 
     private final MonoAcquire source;
     private final ClientRuntime runtime;
@@ -88,13 +112,10 @@ final class Turn extends TimerEntry implements Subscription {
 
     @Override
     void onDue(long now) {
-        if (turns.withdraw(this)) {
-            runtime.signalThreads.run(() -> fail(new LockTimeoutException(
-                    source.request.name(),
-                    source.request.waitTime(),
-                    null,
-                    "held by another branch of this holder, which has re-entered it; a branch must not wait for one that"
-                            + " waits for its turn")));
+        String obstacle = turns.withdraw(this);
+        if (obstacle != null) {
+            runtime.signalThreads.run(() ->
+                    fail(new LockTimeoutException(source.request.name(), source.request.waitTime(), null, obstacle)));
         }
     }
 
@@ -138,11 +159,100 @@ final class Turn extends TimerEntry implements Subscription {
         fail(new Released(Duration.ofNanos(Math.max(1_000_000, deadline - runtime.clock.nanos()))));
     }
 
+    void failBehindStream() {
+        fail(new IllegalStateException("lock '" + source.request.name() + "' is held by a stream of this holder that is"
+                + " more than " + MOST_READ_AHEAD + " elements ahead of its consumer; " + COLLECT_FIRST));
+    }
+
     void fail(Throwable error) {
         Caller taken = take();
         if (taken != null) {
             ForeignCode.run(
                     "A subscriber threw from onError after a failed acquire", () -> taken.actual.onError(error));
+        }
+    }
+
+    @Override
+    public FencingToken token() {
+        return turns.grant.token();
+    }
+
+    @Override
+    public boolean isLockHeld() {
+        return turns.grant.isValid();
+    }
+
+    @Override
+    public @Nullable String refusal() {
+        return turns.refusal(this);
+    }
+
+    @Override
+    public @Nullable Runnable hold(@Nullable Thread owner) {
+        return turns.hold(this, owner);
+    }
+
+    @Override
+    public void noteCommit() {
+        turns.noteCommit();
+    }
+
+    @Override
+    public boolean followsCommitAfter(long moment) {
+        return lastCommitBefore > moment;
+    }
+
+    @Override
+    public void noteUnknown(Object operation, Throwable outcome) {
+        turns.noteUnknown(operation, outcome);
+    }
+
+    @Override
+    public void noteKnown(Object operation) {
+        turns.noteKnown(operation);
+    }
+
+    @Override
+    public void noteUnwatched(Object fence, @Nullable Thread owner) {
+        turns.noteUnwatched(this, fence, owner);
+    }
+
+    @Override
+    public boolean awaitsAdvance(Object fence) {
+        return turns.awaitsAdvance(this, fence);
+    }
+
+    @Override
+    public void noteAdvance(Object fence) {
+        turns.noteAdvance(this, fence);
+    }
+
+    @Override
+    public void keep() {
+        isKept = true;
+    }
+
+    @Override
+    public void noteWatched() {
+        if (!isWatched) {
+            turns.path(this).forEach(each -> each.isWatched = true);
+        }
+    }
+
+    @Override
+    public boolean lend() {
+        if (isWatched) {
+            isLent = true;
+        }
+        return isLent;
+    }
+
+    /** A kept turn ends only after the streams of its transaction, so their consumers wait for it too. */
+    @Override
+    public void noteEmission() {
+        if (!hasEmitted) {
+            hasEmitted = true;
+            turns.path(this).stream().filter(each -> each.isKept).forEach(kept -> kept.hasEmitted = true);
         }
     }
 }

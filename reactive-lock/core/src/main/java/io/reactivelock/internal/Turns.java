@@ -2,10 +2,15 @@ package io.reactivelock.internal;
 
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLostException;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnLossCause;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -17,25 +22,62 @@ import org.jspecify.annotations.Nullable;
  * event                      the running turn below      the waiters below
  * -------------------------  --------------------------  -----------------------------------------
  * a turn is released         is lost                     move up, behind the waiters of that level
+ * a lent turn is released    takes its place             move up
  * the lease is released      is lost                     ask the store for a grant of their own
  * a turn or lease is lost    is lost                     fail with that loss
+ * </pre>
+ *
+ * <p>Between turns, this class does what the fence does between leases. (A19)
+ *
+ * <pre>
+ * a write of a turn that    is admitted                         and then
+ * ------------------------  ----------------------------------  ----------------------------------------------
+ * runs                      always                              holds the next turn back until it is settled,
+ * was released              until the next turn has started     and fails all later turns if its outcome
+ * was cancelled or lost     never                               is unknown
  * </pre>
  *
  * <p>The monitor guards the whole tree. Signals run outside it, on a signal thread, because a long queue of synchronous
  * work would otherwise become a deep stack.
  */
 final class Turns {
+    /** The owner of a write that holds back the turns of all threads. */
+    private static final Object NO_THREAD = new Object();
+
     final NamedLease grant;
 
     // Guarded by this
     private final Level top = new Level();
+    private final Map<Object, Throwable> unknownOutcomes = new HashMap<>();
+    private long lastCommit;
     private boolean hasEnded;
     private @Nullable LeaseLoss loss;
 
     /** The re-entries of one lease or turn. */
     static final class Level {
         private final Set<Turn> waiting = new LinkedHashSet<>();
+
+        /** The number of unsettled writes of each owner, in these turns and below them. */
+        private final Map<Object, Integer> unsettled = new HashMap<>();
+
+        /** The owner of each fence's last checked transaction whose end no guard sees. */
+        private final Map<Object, Object> unwatched = new HashMap<>();
+
         private @Nullable Turn running;
+        private @Nullable Turn latest;
+
+        /** Whether a single try has waited for a stream. The consumer's further tries must not skip because of it. */
+        private boolean servesConsumer;
+
+        private boolean isFreeFor(Turn turn) {
+            return running == null
+                    && (unsettled.isEmpty() || (unsettled.size() == 1 && unsettled.containsKey(turn.thread)));
+        }
+
+        /** The open transaction of a thread is a branch that is still at work. */
+        private boolean isOnlySettling() {
+            return running == null && waiting.isEmpty() && unsettled.size() == 1 && unsettled.containsKey(NO_THREAD);
+        }
     }
 
     Turns(NamedLease grant) {
@@ -59,17 +101,59 @@ final class Turns {
         }
         LeaseLoss ofOuter = turn.parent != null ? turn.parent.loss : loss;
         Level level = levelOf(turn);
+        Turn running = level.running;
         if (ofOuter != null) {
             refuse(turn, signals, () -> turn.fail(new LeaseLostException(ofOuter)));
         } else if (hasEnded) {
             refuse(turn, signals, turn::askStore);
-        } else if (level.running == null) {
-            level.running = turn;
-            signals.add(turn::deliver);
-        } else if (turn.isSingleTry()) {
+        } else if (level.isFreeFor(turn)) {
+            start(turn, level, signals);
+        } else if (running != null && running.hasEmitted) {
+            placeBehindStream(turn, running, level, signals);
+        } else if (turn.isSingleTry() && !level.servesConsumer && !level.isOnlySettling()) {
             refuse(turn, signals, turn::skip);
         } else {
-            level.waiting.add(turn);
+            level.waiting.add(turn); // like an advance, even a single try waits for the writes of an ended turn
+        }
+    }
+
+    /** The request may come from the stream's consumer, which would wait for the stream while that waits for it. (A22) */
+    private void placeBehindStream(Turn turn, Turn stream, Level level, List<Runnable> signals) {
+        if (stream.isFull) {
+            refuse(turn, signals, turn::failBehindStream);
+            return;
+        }
+        turn.mayConsume = true;
+        level.servesConsumer |= turn.isSingleTry();
+        level.waiting.add(turn);
+        signals.add(stream.readAhead);
+    }
+
+    private void start(Turn turn, Level level, List<Runnable> signals) {
+        if (unknownOutcomes.isEmpty()) {
+            level.running = turn;
+            level.latest = turn;
+            turn.lastCommitBefore = lastCommit;
+            signals.add(turn::deliver);
+            return;
+        }
+        LeaseLoss unknown = lossOfTurn(
+                "a write of an earlier re-entry has an unknown outcome, and may still commit; release the outer lease,"
+                        + " and acquire the lock again",
+                unknownOutcomes.values().iterator().next());
+        refuse(turn, signals, () -> turn.fail(new LeaseLostException(unknown)));
+    }
+
+    private void startNext(Level level, List<Runnable> signals) {
+        while (level.running == null && !level.unsettled.containsKey(NO_THREAD)) {
+            Turn next =
+                    level.waiting.stream().filter(level::isFreeFor).findFirst().orElse(null);
+            if (next == null) {
+                level.servesConsumer &= !level.waiting.isEmpty();
+                return;
+            }
+            level.waiting.remove(next);
+            start(next, level, signals);
         }
     }
 
@@ -82,28 +166,42 @@ final class Turns {
         return turn.parent == null ? top : turn.parent.inner;
     }
 
-    /** Removes a waiter whose time is over, and returns false if it no longer waits. */
-    synchronized boolean withdraw(Turn turn) {
-        boolean wasWaiting = levelOf(turn).waiting.remove(turn);
-        turn.hasEnded |= wasWaiting;
-        return wasWaiting;
+    /** Removes a waiter whose time is over, and returns what it has waited for, or null if it no longer waits. */
+    synchronized @Nullable String withdraw(Turn turn) {
+        Level level = levelOf(turn);
+        if (!level.waiting.remove(turn)) {
+            return null;
+        }
+        turn.hasEnded = true;
+        if (level.running == null) {
+            return "an earlier re-entry of this holder has a write or a transaction that has not ended; commit or roll"
+                    + " back before a re-entry returns, and do not wait for another branch inside its transaction";
+        }
+        return level.running.hasEmitted
+                ? "held by a stream of this holder, which has re-entered it and has not ended; " + Turn.COLLECT_FIRST
+                : "held by another branch of this holder, which has re-entered it; a branch must not wait for one that"
+                        + " waits for its turn";
     }
 
     /** Ends a turn that is released or cancelled, and gives the next waiter its turn. */
     void leave(Turn turn) {
         List<Runnable> signals = new ArrayList<>();
         synchronized (this) {
-            if (turn.hasEnded || withdraw(turn)) {
+            if (turn.hasEnded || withdraw(turn) != null) {
                 return;
             }
             turn.hasEnded = true;
             Level level = levelOf(turn);
             if (level.running == turn) {
                 level.running = null;
-                level.waiting.stream().findFirst().ifPresent(next -> {
-                    level.waiting.remove(next);
-                    place(next, signals);
-                });
+                Turn guest = turn.isLent ? turn.inner.running : null;
+                if (guest != null) {
+                    turn.inner.running = null;
+                    guest.parent = turn.parent;
+                    level.running = guest;
+                    level.latest = guest;
+                }
+                startNext(level, signals);
                 close(turn.inner, null, signals);
             }
         }
@@ -130,7 +228,12 @@ final class Turns {
         Turn running = level.running;
         level.running = null;
         if (running != null) {
-            LeaseLoss own = ofOuter != null ? ofOuter : outlived();
+            LeaseLoss own = ofOuter != null
+                    ? ofOuter
+                    : lossOfTurn(
+                            "the outer lease was released while this re-entry was running; let the outer work wait for"
+                                    + " the calls that it starts",
+                            null);
             running.loss = own;
             running.hasEnded = true;
             signals.add(() -> running.lost.emit(own));
@@ -141,18 +244,107 @@ final class Turns {
         waiters.forEach(waiter -> place(waiter, signals));
     }
 
-    /** A further reason would break each exhaustive switch of an application, so the cause has the details. */
-    private LeaseLoss outlived() {
+    private LeaseLoss lossOfTurn(String advice, @Nullable Throwable cause) {
         return new LeaseLoss(
-                grant.name(),
-                grant.token(),
-                LeaseLoss.Reason.EXPIRED,
-                Duration.ZERO,
-                new IllegalStateException("the outer lease was released while this re-entry was running; let the outer"
-                        + " work wait for the calls that it starts"));
+                grant.name(), grant.token(), LeaseLoss.Reason.EXPIRED, Duration.ZERO, new TurnLossCause(advice, cause));
+    }
+
+    /** Fails the requests that may consume a stream, because it cannot read further ahead. */
+    void overflow(Turn stream) {
+        List<Runnable> signals = new ArrayList<>();
+        synchronized (this) {
+            stream.isFull = true;
+            Level level = levelOf(stream);
+            for (Turn waiter : List.copyOf(level.waiting)) {
+                if (waiter.mayConsume && level.running == stream) {
+                    level.waiting.remove(waiter);
+                    refuse(waiter, signals, waiter::failBehindStream);
+                }
+            }
+        }
+        run(signals);
     }
 
     private void run(List<Runnable> signals) {
         signals.forEach(grant.lock.session.runtime.signalThreads::run);
+    }
+
+    // The calls of guards, which TurnState describes
+
+    /** Returns a turn and the turns around it, the innermost first. */
+    synchronized List<Turn> path(Turn turn) {
+        List<Turn> path = new ArrayList<>(2);
+        for (Turn each = turn; each != null; each = each.parent) {
+            path.add(each);
+        }
+        return path;
+    }
+
+    synchronized @Nullable String refusal(Turn turn) {
+        for (Turn each = turn; each != null; each = each.parent) {
+            if (each.isCancelled || each.loss != null) {
+                return "the re-entry that makes this write was cancelled or lost";
+            }
+            if (levelOf(each).latest != each) {
+                return "the re-entry that makes this write has ended, and a later one has started; let a re-entry wait"
+                        + " for its writes, or let the late code take the lock itself";
+            }
+        }
+        return null;
+    }
+
+    synchronized @Nullable Runnable hold(Turn turn, @Nullable Thread thread) {
+        if (refusal(turn) != null) {
+            return null;
+        }
+        Object owner = Objects.requireNonNullElse(thread, NO_THREAD);
+        List<Level> levels = path(turn).stream().map(this::levelOf).toList();
+        levels.forEach(level -> level.unsettled.merge(owner, 1, Integer::sum));
+        return () -> settle(levels, owner);
+    }
+
+    private void settle(List<Level> levels, Object owner) {
+        List<Runnable> signals = new ArrayList<>();
+        synchronized (this) {
+            for (Level level : levels) {
+                if (level.unsettled.computeIfPresent(owner, (same, count) -> count == 1 ? null : count - 1) == null) {
+                    startNext(level, signals);
+                }
+            }
+        }
+        run(signals);
+    }
+
+    synchronized void noteCommit() {
+        lastCommit = KnownTurns.nextMoment();
+    }
+
+    synchronized void noteUnknown(Object operation, Throwable outcome) {
+        unknownOutcomes.put(operation, outcome);
+    }
+
+    synchronized void noteKnown(Object operation) {
+        unknownOutcomes.remove(operation);
+    }
+
+    /** A kept turn ends after its transaction, and an advance inside it would wait for that same transaction. */
+    synchronized void noteUnwatched(Turn turn, Object fence, @Nullable Thread thread) {
+        for (Turn each : path(turn)) {
+            if (each.parent == null || !each.parent.isKept) {
+                levelOf(each).unwatched.put(fence, Objects.requireNonNullElse(thread, NO_THREAD));
+            }
+        }
+    }
+
+    synchronized boolean awaitsAdvance(Turn turn, Object fence) {
+        Object owner = levelOf(turn).unwatched.get(fence);
+        return owner != null && owner != turn.thread;
+    }
+
+    synchronized void noteAdvance(Turn turn, Object fence) {
+        Level level = levelOf(turn);
+        if (level.running == turn) {
+            level.unwatched.remove(fence);
+        }
     }
 }

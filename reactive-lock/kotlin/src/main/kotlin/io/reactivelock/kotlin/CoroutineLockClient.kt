@@ -4,16 +4,23 @@ import io.reactivelock.Lease
 import io.reactivelock.LeaseLostException
 import io.reactivelock.LockClient
 import io.reactivelock.LockRequest
+import io.reactivelock.shared.internal.KnownTurns
+import java.util.concurrent.ConcurrentHashMap
 import kotlin.coroutines.CoroutineContext
 import kotlin.coroutines.resumeWithException
 import kotlinx.coroutines.CoroutineStart
+import kotlinx.coroutines.ExperimentalCoroutinesApi
+import kotlinx.coroutines.Job
 import kotlinx.coroutines.NonCancellable
+import kotlinx.coroutines.channels.ProducerScope
 import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.flow.Flow
 import kotlinx.coroutines.flow.emitAll
 import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.flow.flowOn
+import kotlinx.coroutines.flow.onEach
+import kotlinx.coroutines.job
 import kotlinx.coroutines.launch
 import kotlinx.coroutines.reactor.ReactorContext
 import kotlinx.coroutines.reactor.asCoroutineContext
@@ -50,21 +57,32 @@ public class CoroutineLockClient(private val locks: LockClient) {
 
     /**
      * Returns a flow that acquires the lock for each collection, like [withLock]. The lock is held until the last value
-     * has been collected.
+     * has been collected. If the flow re-enters a lock, its collector can re-enter that lock too.
      */
     public fun <T> withLockMany(request: LockRequest, work: (Lease) -> Flow<T>): Flow<T> = flow {
         val lease = acquire(request)
-        hold(lease) { emitAll(work(lease).flowOn(contextOf(lease))) }
+        val outer = if (lease.isReentry) Lease.current(reactorContext(), lease.name()).orElse(null) else null
+        val caller = currentCoroutineContext()[Job]
+        hold(lease) {
+            val values = work(lease).flowOn(contextOf(lease))
+            if (outer == null) {
+                emitAll(values)
+            } else {
+                CollectedTurn(outer, lease, caller, currentCoroutineContext().job).use { turn ->
+                    emitAll(values.onEach { turn.noteEmission() })
+                }
+            }
+        }
     }
 
     /**
      * Acquires a lock, like [LockClient.acquire]. The caller must release the returned lease. A cancellation before
      * this function returns, for example by `withTimeout`, leaves no lock behind.
      */
-    public suspend fun acquire(request: LockRequest): Lease = checkNotNull(locks.acquire(request).awaitLease())
+    public suspend fun acquire(request: LockRequest): Lease = checkNotNull(locks.acquire(request).awaitLease(request))
 
     /** Tries once to acquire a lock, like [LockClient.tryAcquire]. Returns null if the lock is held. */
-    public suspend fun tryAcquire(request: LockRequest): Lease? = locks.tryAcquire(request).awaitLease()
+    public suspend fun tryAcquire(request: LockRequest): Lease? = locks.tryAcquire(request).awaitLease(request)
 
     private suspend fun <T> under(lease: Lease, work: suspend (Lease) -> T): T =
         hold(lease) { withContext(contextOf(lease)) { work(lease) } }
@@ -96,9 +114,18 @@ public class CoroutineLockClient(private val locks: LockClient) {
 
     private suspend fun reactorContext(): Context = currentCoroutineContext()[ReactorContext]?.context ?: Context.empty()
 
-    /** Awaits the lease, and releases it if it races with a cancellation. `awaitSingle` would drop it. */
-    private suspend fun Mono<Lease>.awaitLease(): Lease? {
+    /** The collector of a flow enters the turn of that flow. */
+    private suspend fun callerContext(request: LockRequest): Context {
         val context = reactorContext()
+        val job = currentCoroutineContext()[Job]
+        if (job == null || !request.isReentrant || context.isEmpty) return context
+        val outer = Lease.current(context, request.name()).orElse(null) ?: return context
+        return CollectedTurn.inPlaceOf(outer, job)?.putInto(context) ?: context
+    }
+
+    /** Awaits the lease, and releases it if it races with a cancellation. `awaitSingle` would drop it. */
+    private suspend fun Mono<Lease>.awaitLease(request: LockRequest): Lease? {
+        val context = callerContext(request)
         return suspendCancellableCoroutine { caller ->
             val acquire = contextWrite { it.putAll(context.readOnly()) }.subscribe(
                 { lease -> caller.resume(lease) { _, dropped, _ -> dropped?.let(::release)?.subscribe() } },
@@ -106,6 +133,66 @@ public class CoroutineLockClient(private val locks: LockClient) {
                 { if (caller.isActive) caller.resume(null) { _, _, _ -> } },
             )
             caller.invokeOnCancellation { acquire.dispose() }
+        }
+    }
+}
+
+/**
+ * The turn of a flow that has re-entered a lock, while it is collected. The collector has the outer lease in its
+ * context, and would wait for the flow that waits for it. Its job shows who it is. (A22)
+ *
+ * @param caller the job that has called `collect`
+ * @param scope the job in which the flow and its collector run
+ */
+private class CollectedTurn(
+    private val outer: Lease,
+    private val lease: Lease,
+    private val caller: Job?,
+    private val scope: Job,
+) : AutoCloseable {
+    @Volatile
+    private var hasEmitted = false
+
+    init {
+        RUNNING.merge(outer, listOf(this)) { earlier, own -> earlier + own }
+    }
+
+    fun noteEmission() {
+        if (!hasEmitted) {
+            hasEmitted = true
+            KnownTurns.of(lease.token())?.noteEmission()
+        }
+    }
+
+    override fun close() {
+        RUNNING.computeIfPresent(outer) { _, all -> (all - this).ifEmpty { null } }
+    }
+
+    /** The flow is suspended while its collector runs, so nothing runs in parallel. */
+    private fun isCollector(job: Job) = job === caller || scope in path(job)
+
+    /** Operators such as `buffer` collect the flow in a producer, and run their own collector beside it. */
+    private fun isBehindChannel(job: Job): Boolean {
+        val (producer, around) = path(scope).zipWithNext().firstOrNull { it.first is ProducerScope<*> } ?: return false
+        return hasEmitted && around in path(job) && producer !in path(job)
+    }
+
+    companion object {
+        /** The turns below each outer lease, the innermost last. */
+        private val RUNNING = ConcurrentHashMap<Lease, List<CollectedTurn>>()
+
+        @OptIn(ExperimentalCoroutinesApi::class)
+        private fun path(job: Job): Sequence<Job> = generateSequence(job) { it.parent }
+
+        /** Returns the lease that a job re-enters in place of the one in its context, or null if it collects no flow. */
+        fun inPlaceOf(outer: Lease, job: Job): Lease? {
+            val running = RUNNING[outer] ?: return null
+            val collected = running.lastOrNull { it.isCollector(job) }
+            check(running.takeLastWhile { it !== collected }.none { it.isBehindChannel(job) }) {
+                "lock '${outer.name()}' is held by a flow that runs beside its collector, so they would wait for each" +
+                    " other; collect the flow without buffer or flowOn, or call toList first"
+            }
+            return collected?.lease
         }
     }
 }

@@ -21,6 +21,8 @@ import kotlinx.coroutines.awaitCancellation
 import kotlinx.coroutines.cancelAndJoin
 import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.currentCoroutineContext
+import kotlinx.coroutines.flow.asFlow
+import kotlinx.coroutines.flow.buffer
 import kotlinx.coroutines.flow.first
 import kotlinx.coroutines.flow.flow
 import kotlinx.coroutines.flow.flowOf
@@ -81,6 +83,33 @@ class CoroutineLockClientTest {
             }
         }
         assertThat(sold).isEqualTo(100)
+    }
+
+    @Test
+    @DisplayName("A22: the collector of a flow re-enters its lock, and a parallel branch waits for the flow")
+    fun aCollectorReenters() = runBlocking<Unit> {
+        val again = request.waitTime(Duration.ofMinutes(1)).reentrant()
+        val events = mutableListOf<String>()
+        locks.withLock(again) {
+            coroutineScope {
+                launch { locks.withLock(again) { events += "branch" } }
+                locks.withLockMany(again) { flowOf(1, 2) }.collect { line ->
+                    yield()
+                    locks.withLock(again) { events += "line $line" }
+                    withContext(Dispatchers.Default) { locks.tryWithLock(again) { events += "try $line" } }
+                }
+            }
+        }
+        assertThat(events).containsExactly("line 1", "try 1", "line 2", "try 2", "branch")
+    }
+
+    @Test
+    @DisplayName("A22: a collector that runs beside its flow fails at once")
+    fun aCollectorBehindABufferFails() = runBlocking<Unit> {
+        val again = request.waitTime(Duration.ofMinutes(1)).reentrant()
+        val lines = locks.withLockMany(again) { (1..1_000).asFlow() }.buffer()
+        val end = runCatching { locks.withLock(again) { lines.collect { locks.tryWithLock(again) { "booked" } } } }
+        assertThat(end.exceptionOrNull()).hasMessageContaining("without buffer")
     }
 
     @Test

@@ -14,6 +14,8 @@ import io.reactivelock.LockTimeoutException;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -125,6 +127,9 @@ class ReentryTest {
         now(start(outer.release()));
 
         assertThat(now(start(running.lost())).cause()).hasMessageContaining("the outer lease was released");
+        assertThatThrownBy(start(running.failIfLost())::join)
+                .hasMessageContaining("the outer lease was released")
+                .hasMessageNotContaining("renewed");
         assertThat(now(waiting).token().value()).isGreaterThan(outer.token().value());
         assertThatThrownBy(enter(running)::join).hasCauseInstanceOf(LeaseLostException.class);
     }
@@ -179,6 +184,62 @@ class ReentryTest {
                 .containsExactly(true, true, false);
         assertThat(now(start(inner.renewFor(ofSeconds(90))))).isTrue();
         assertThat(outer.remaining()).isGreaterThan(ofSeconds(30));
+    }
+
+    @Test
+    void aNestedPermitDoesNotAdviseReentry() {
+        LockRequest permit = AGAIN.permits(1, 2);
+
+        assertThatThrownBy(start(locks.withLock(permit, outer -> locks.acquire(permit)))::join)
+                .hasMessageContaining("never re-entered")
+                .hasMessageNotContaining("reentrant()");
+    }
+
+    private CompletableFuture<@Nullable Long> consume(
+            Flux<Integer> lines, Function<Flux<Integer>, Flux<Integer>> consumer) {
+        return start(locks.withLock(
+                AGAIN,
+                outer -> consumer.apply(locks.withLockMany(AGAIN, stream -> lines))
+                        .count()));
+    }
+
+    @Test
+    void theConsumerOfAStreamReenters() { // A22
+        Function<Integer, Mono<Integer>> book = line -> locks.withLock(AGAIN, lease -> Mono.just(line));
+        Function<Integer, Mono<Integer>> tryToBook = line -> locks.tryWithLock(AGAIN, lease -> Mono.just(line));
+        List<Function<Flux<Integer>, Flux<Integer>>> consumers = List.of(
+                lines -> lines.flatMap(book),
+                lines -> lines.concatMap(book),
+                lines -> lines.concatMap(line -> book.apply(line).subscribeOn(time)),
+                lines -> lines.concatMap(tryToBook),
+                lines -> lines.flatMap(tryToBook));
+
+        assertThat(consumers)
+                .allSatisfy(consumer ->
+                        assertThat(consume(Flux.range(0, 600), consumer)).isCompletedWithValue(600L));
+    }
+
+    @Test
+    void theConsumerOfAnEndlessStreamFailsAtOnce() { // A22
+        CompletableFuture<@Nullable Long> booked = consume(
+                Flux.range(0, Integer.MAX_VALUE),
+                lines -> lines.concatMap(line -> locks.tryWithLock(AGAIN, lease -> Mono.just(line))));
+
+        assertThatThrownBy(() -> booked.getNow(null))
+                .hasCauseInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("collect the stream");
+    }
+
+    @Test
+    void aStreamWithoutSuchAConsumerKeepsItsDemandAndItsTurn() { // A22
+        AtomicInteger emitted = new AtomicInteger();
+
+        CompletableFuture<@Nullable Long> stalled = consume(
+                Flux.range(0, 600).doOnNext(line -> emitted.incrementAndGet()),
+                lines -> lines.concatMap(line -> Mono.never(), 0));
+
+        assertThat(emitted).hasValue(1);
+        assertThat(stalled).isNotDone();
     }
 
     @Test

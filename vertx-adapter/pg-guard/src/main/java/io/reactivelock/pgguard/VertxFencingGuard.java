@@ -389,7 +389,7 @@ public final class VertxFencingGuard {
         return grant(
                 locks,
                 GrantRetry.first(request, options),
-                (retry, lease) -> leases.has(lease)
+                (retry, lease) -> leases.has(lease) && !guard.awaitsAdvance(lease.token())
                         // passing the promise itself would load a type that Vert.x 4 lacks, before create() can say so
                         ? Future.<T>future(begun -> work.apply(lease).onComplete(begun::complete, begun::fail))
                         : leases.during(

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.internal.text.StatementText;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.sql.internal.MySqlSessions;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,6 +29,7 @@ final class EarlierTransaction {
 
     private final Connection real;
     private State state = State.NONE;
+    private long since = KnownTurns.moment();
 
     EarlierTransaction(Connection real) {
         this.real = real;
@@ -35,6 +37,9 @@ final class EarlierTransaction {
 
     /** Notes the texts of a statement or a batch that is sent without a lease. */
     void sending(List<String> texts) throws SQLException {
+        if (state == State.NONE) {
+            since = KnownTurns.moment();
+        }
         for (String text : texts) {
             String verb = isSingle(text) ? StatementText.verb(text) : "";
             if (verb.equals("commit") || verb.equals("rollback")) {
@@ -52,6 +57,11 @@ final class EarlierTransaction {
     private static boolean isSingle(String text) {
         int end = text.indexOf(';');
         return end < 0 || text.substring(end + 1).isBlank();
+    }
+
+    /** Returns a moment in the order of the turns' commits that is before the transaction's first statement. */
+    long since() {
+        return since;
     }
 
     /** Notes that the transaction has ended, or that the guard has taken it over. */

@@ -2,16 +2,19 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Advances;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Step;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.sql.internal.ForeignTransactionException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -24,6 +27,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
+import reactor.util.context.Context;
 
 /**
  * An {@link ApplicationTransaction} on an application's connection, for a thread that waits for each step. At its end,
@@ -129,6 +133,29 @@ final class FencedTransaction {
         return protocol.needsStepAfter(statement, isAlone);
     }
 
+    /** Returns a Context with some leases, if one of them is a re-entry. */
+    static Context turnsOf(List<BoundLease> current) {
+        for (int i = 0; i < current.size(); i++) {
+            if (current.get(i).lease().isReentry()) {
+                return ThreadLeases.context(current);
+            }
+        }
+        return Context.empty();
+    }
+
+    /** Admits a statement to the turns that its thread has now, which can differ from those of the begin. */
+    void admit(List<BoundLease> current, UserStatement statement, boolean isAlone) throws SQLException {
+        Mono<Void> step = protocol.admit(turnsOf(current), statement, isAlone, Thread.currentThread());
+        if (OptionalSteps.isNothing(step)) {
+            return;
+        }
+        if (isAlone) {
+            orRollBack(() -> await(step));
+        } else {
+            await(step);
+        }
+    }
+
     /** Prepares a statement for a connection in auto-commit. */
     void beforeAlone(UserStatement statement) throws SQLException {
         Mono<Void> stopAutoCommit = session.inTurn(() -> {
@@ -140,6 +167,9 @@ final class FencedTransaction {
 
     /** Advances the fences that are due on a connection without a transaction, and enters the next one if asked. */
     void open(boolean enters) throws SQLException {
+        if (enters && isOnPostgres()) {
+            protocol.noteSnapshot(KnownTurns.moment());
+        }
         start(due -> enters ? protocol.open(due) : protocol.advance(due));
     }
 
@@ -174,8 +204,13 @@ final class FencedTransaction {
                 () -> place, due, leases, asks ? protocol.lacking(due).flatMap(step) : step.apply(due));
     }
 
-    /** Takes over a transaction that an object of the driver has begun. Only another connection can advance then. */
-    void adopt() throws SQLException {
+    /**
+     * Takes over a transaction that an object of the driver has begun. Only another connection can advance then.
+     *
+     * @param since a moment before its first statement
+     */
+    void adopt(long since) throws SQLException {
+        protocol.noteSnapshot(since);
         SortedMap<String, FencingToken> due = database.toAdvance(database.pool().place(real), leases);
         Mono<Void> advance = due.isEmpty() ? Mono.empty() : database.guard().advance(due);
         orRollBack(() -> await(database.advancing(due, leases, advance).then(Mono.defer(protocol::locate))));
@@ -293,6 +328,7 @@ final class FencedTransaction {
         Boolean own = autoCommit;
         autoCommit = null;
         isOver = true;
+        protocol.endTurns();
         try {
             if (own != null && !protocol.isUnusable()) {
                 // The server is in auto-commit again, and a driver must learn that before it can skip a change.

@@ -206,7 +206,9 @@ public final class JdbcFencingGuard implements FencingGuard {
         Database database = lazyDatabase.of(connection);
         JdbcSession session = JdbcSession.ofCaller(database.pool(), connection);
         try {
-            JdbcCalls.await(database.guard().check(session, resource, token));
+            JdbcCalls.await(database.guard()
+                    .check(session, resource, token, Thread.currentThread())
+                    .contextWrite(FencedTransaction.turnsOf(ThreadLeases.fencedBy(fence()))));
         } finally {
             session.retire();
         }

@@ -14,6 +14,10 @@ import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnState;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -25,6 +29,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Loggers;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
  * One transaction that an application begins and ends itself under fenced leases, or one of its statements in
@@ -43,6 +48,8 @@ import reactor.util.context.Context;
  * commits                  commit                                        rolls back
  * rolls back or closes     rollBack                                      makes the connection unusable
  * }</pre>
+ *
+ * <p>{@link #admit} precedes each statement, for the {@linkplain TransactionTurns turns of re-entries}.
  *
  * @param <C> the driver's type of a connection
  */
@@ -68,6 +75,10 @@ public final class ApplicationTransaction<C> {
     private volatile Gate gate;
     private volatile long lastUse = now();
     private volatile boolean mayHaveWritten;
+    private volatile @Nullable TransactionTurns turns;
+
+    /** The {@linkplain KnownTurns#moment moment} before the transaction's snapshot, if it may have one. */
+    private volatile long snapshot = Long.MAX_VALUE;
 
     /** The Context of the guard's steps. The first step builds it for all, because each change copies a Context. */
     private volatile @Nullable Context ownContext;
@@ -199,6 +210,9 @@ public final class ApplicationTransaction<C> {
 
     /** Runs the application's begin. A refusal surfaces at the first statement, where frameworks do not wrap it. */
     public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
+        if (beginning.setsIsolation()) {
+            notes.choseLevel(beginning.isolation() == Isolation.REPEATABLE_READ);
+        }
         return own(Mono.defer(() -> entries.begin(link.pendingCalls().during(ofDriver), beginning)))
                 .onErrorResume(FencingException.class, refusal -> Mono.fromRunnable(() -> gate.doom(refusal)))
                 .doOnSuccess(begun -> lastUse = now());
@@ -262,6 +276,71 @@ public final class ApplicationTransaction<C> {
     }
 
     /**
+     * Admits a statement to the turns of its re-entries. The caller must subscribe at once. A refusal dooms the
+     * transaction, unless that belongs to the code around the turn.
+     *
+     * @param sender has the leases of the code that sends the statement
+     * @param owner the thread of blocking code, or null if the connection belongs to its borrower
+     */
+    public Mono<Void> admit(ContextView sender, UserStatement statement, boolean isAlone, @Nullable Thread owner) {
+        List<TurnState> ofSender = chain.turnsIn(sender);
+        List<TurnState> owning = owner == null ? chain.turnsIn(chain.context()) : ofSender;
+        TransactionTurns known = turns;
+        if ((known == null && ofSender.isEmpty() && owning.isEmpty())
+                || (isAlone && !needsStepAfter(statement, true))) {
+            return Mono.empty();
+        }
+        TransactionTurns own = known == null ? new TransactionTurns() : known;
+        turns = own;
+        boolean dooms = false;
+        try {
+            own.admit(ofSender, statement, isAlone, owner);
+            dooms = !isAlone;
+            own.admit(owning, statement, true, owner);
+        } catch (StaleTokenException late) {
+            if (dooms || (!isAlone && !Collections.disjoint(ofSender, owning))) {
+                gate.doom(late);
+            }
+            return chain.guard().observed(Mono.error(late));
+        }
+        own.sending(statement, isAlone);
+        if (!isAlone && owner != null) {
+            ofSender.forEach(TurnState::noteWatched);
+        }
+        return !isAlone && statement.needsEntry(false) && gate.failure() == null && own.mayBeBehind(ofSender, snapshot)
+                ? dooming(own.requireLatest(what, runner.dialect().keepsSnapshot(link, notes.chosenLevel())))
+                        .then(unlessDoomed())
+                : Mono.empty();
+    }
+
+    /** Notes that the transaction may have a snapshot from some moment on. */
+    public void noteSnapshot(long moment) {
+        snapshot = Math.min(snapshot, moment);
+    }
+
+    private void noteSnapshot(UserStatement statement) {
+        if (runner.dialect().mayTakeSnapshot(statement)) {
+            noteSnapshot(KnownTurns.moment());
+        }
+    }
+
+    /** Lets later turns start, because the transaction has ended. */
+    public void endTurns() {
+        TransactionTurns own = turns;
+        if (own != null) {
+            own.end();
+        }
+    }
+
+    private Throwable noteIfUnknown(Throwable error) {
+        TransactionTurns own = turns;
+        if (own != null && error != gate.failure() && isMaybeCommitted(error)) {
+            own.noteUnknown(error);
+        }
+        return error;
+    }
+
+    /**
      * Prepares a statement for a session in auto-commit. After an error, the caller rolls back.
      *
      * @param stopAutoCommit tells the driver that several statements belong together, if the database needs that
@@ -269,6 +348,9 @@ public final class ApplicationTransaction<C> {
     public Mono<Void> beforeAlone(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         mayHaveWritten |= statement.mayWrite();
+        if (statement.opens()) {
+            noteSnapshot(statement);
+        }
         Mono<Void> step;
         if (statement.isPlain()) {
             step = entries.advance(due);
@@ -308,6 +390,7 @@ public final class ApplicationTransaction<C> {
             return Mono.empty();
         }
         mayHaveWritten |= statement.mayWrite();
+        noteSnapshot(statement);
         Mono<Void> step = OptionalSteps.then(doom(), () -> entries.before(statement, isReadOnly, this::dooming));
         return OptionalSteps.then(step, this::doom);
     }
@@ -338,13 +421,23 @@ public final class ApplicationTransaction<C> {
     /** Takes the step after a statement, and emits whether the application has an open transaction afterwards. */
     public Mono<Boolean> after(UserStatement statement, boolean hasFailed) {
         if (link.isUnusable()) {
+            endTurns();
             return Mono.just(false);
         }
         lastUse = now();
         return Mono.defer(() -> entries.after(statement, hasFailed))
-                .onErrorResume(e -> rollBack(Mono.empty()).onErrorComplete().then(Mono.error(ofCommit(e))))
+                .onErrorResume(e -> {
+                    Throwable reported = noteIfUnknown(ofCommit(e));
+                    return rollBack(Mono.empty()).onErrorComplete().then(Mono.error(reported));
+                })
                 .flatMap(sequel -> switch (sequel) {
-                    case STAY -> Mono.just(true);
+                    case STAY -> {
+                        if (statement.ends() && !hasFailed && !statement.needsEntry(false)) {
+                            endTurns(); // the text has begun the next transaction
+                            snapshot = Long.MAX_VALUE;
+                        }
+                        yield Mono.just(true);
+                    }
                     case COMMIT ->
                         commit(Mono.empty(), Mono.empty())
                                 .onErrorMap(this::ofCommit)
@@ -370,8 +463,7 @@ public final class ApplicationTransaction<C> {
         return own(Mono.defer(() -> {
                     Mono<Void> healthy = OptionalSteps.then(gate.closeNow(), this::doom);
                     Mono<Void> connected = OptionalSteps.then(healthy, this::requireSession);
-                    return OptionalSteps.then(
-                            connected, () -> entries.commit(link.pendingCalls().during(ofDriver)));
+                    return OptionalSteps.then(connected, () -> sendCommit(ofDriver));
                 })
                 .onErrorResume(error -> rollBack(rollbackOfDriver)
                         .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(link)))
@@ -379,6 +471,17 @@ public final class ApplicationTransaction<C> {
                         // retry. A stale token replaces that error, unless the commit may have happened.
                         .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
                         .then(Mono.error(error))));
+    }
+
+    private Mono<Void> sendCommit(Mono<Void> ofDriver) {
+        notes.choseLevel(null);
+        Mono<Void> commit = entries.commit(link.pendingCalls().during(ofDriver));
+        TransactionTurns own = turns;
+        if (own == null) {
+            return commit;
+        }
+        own.committing();
+        return commit.doOnError(this::noteIfUnknown).doOnSuccess(done -> own.end());
     }
 
     /**
@@ -413,7 +516,7 @@ public final class ApplicationTransaction<C> {
         }
         Throwable explained = entries.explain(error);
         return mayCommit(statement)
-                ? hasLostSession(explained).map(isLost -> isLost ? ofCommit(explained) : explained)
+                ? hasLostSession(explained).map(isLost -> isLost ? noteIfUnknown(ofCommit(explained)) : explained)
                 : ofSuccessor(explained);
     }
 
@@ -495,13 +598,15 @@ public final class ApplicationTransaction<C> {
 
     /** Revokes the gate, waits for the running requests, and rolls back. After an error, the connection is unusable. */
     public Mono<Void> rollBack(Mono<Void> ofDriver) {
-        return link.limit(gate.close())
+        notes.choseLevel(null);
+        Mono<Void> rollBack = link.limit(gate.close())
                 .then(Mono.defer(() -> link.isUnusable()
                         ? Mono.empty()
                         : link.limit(entries.rollBack(link.pendingCalls().during(ofDriver)))))
                 .doOnError(e -> link.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
                 .onErrorComplete(runner.dialect()::isLost);
+        return turns == null ? rollBack : rollBack.doOnTerminate(this::endTurns);
     }
 
     private StaleTokenException advised(StaleTokenException stale) {

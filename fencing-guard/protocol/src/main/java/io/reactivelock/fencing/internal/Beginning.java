@@ -5,4 +5,9 @@ package io.reactivelock.fencing.internal;
  *
  * @param isPlain whether the driver's begin would only begin, without any setting
  */
-public record Beginning(boolean isPlain, boolean isReadOnly, boolean setsIsolation) {}
+public record Beginning(boolean isPlain, boolean isReadOnly, Isolation isolation) {
+
+    public boolean setsIsolation() {
+        return isolation != Isolation.SESSION;
+    }
+}

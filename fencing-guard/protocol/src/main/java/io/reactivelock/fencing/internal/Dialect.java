@@ -50,6 +50,16 @@ public interface Dialect {
     /** Asks for the session's default level. */
     Mono<Isolation> isolation(Link<?> link);
 
+    /** Tells whether a transaction can get its snapshot with a statement. */
+    boolean mayTakeSnapshot(UserStatement statement);
+
+    /**
+     * Emits whether the open transaction reads from one snapshot until its end, or nothing if it has failed.
+     *
+     * @param isRepeatableRead the application's choice for this one transaction, if it has made one
+     */
+    Mono<Boolean> keepsSnapshot(Link<?> link, @Nullable Boolean isRepeatableRead);
+
     /** Tells whether a user's text plainly ends the open transaction. */
     boolean endsTransaction(String sql);
 

@@ -4,9 +4,12 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.shared.internal.GrantedTokens;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnState;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.util.Collections;
+import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -92,18 +95,17 @@ public final class FencedLeases<C> {
             return null;
         }
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
-        SortedMap<String, SqlGuard<C>> guards = new TreeMap<>();
         context.forEach((key, value) -> {
             if (value instanceof Lease lease) {
-                SqlGuard<C> guard = advances.guardOf(lease.token());
                 String name = lease.token().lock();
-                if (guard != null && name != null && !name.equals(except)) {
+                if (name != null && !name.equals(except) && has(lease.token())) {
                     tokens.put(name, lease.token());
-                    guards.put(name, guard);
                 }
             }
         });
-        return tokens.isEmpty() ? null : new Chain<>(guards.values().iterator().next(), tokens, Context.of(context));
+        SqlGuard<C> first =
+                tokens.isEmpty() ? null : advances.guardOf(Objects.requireNonNull(tokens.get(tokens.firstKey())));
+        return first == null ? null : new Chain<>(first, tokens, Context.of(context));
     }
 
     /** Checks the leases of a Context in a transaction of the guard or a tool, except a resource that it has checked. */
@@ -137,6 +139,16 @@ public final class FencedLeases<C> {
                     .anyMatch(entry -> entry.getValue() instanceof Lease lease
                             && tokens.containsValue(lease.token())
                             && lease.remaining().isZero());
+        }
+
+        /** Returns the turns of a Context that belong to these leases. */
+        List<TurnState> turnsIn(ContextView of) {
+            List<TurnState> turns = KnownTurns.in(of);
+            return turns.isEmpty()
+                    ? turns
+                    : turns.stream()
+                            .filter(turn -> tokens.containsValue(turn.token()))
+                            .toList();
         }
 
         /** Returns the next transaction on a connection. */

@@ -17,6 +17,7 @@ public final class SessionNotes {
     private volatile boolean hasLostCounts;
     private volatile boolean isExposed;
     private volatile boolean isInherited;
+    private volatile @Nullable Boolean isRepeatableRead;
 
     /** Returns the pending calls of all transactions of the connection, or null before its first call under a lease. */
     public @Nullable PendingCalls pendingCalls() {
@@ -33,6 +34,19 @@ public final class SessionNotes {
         mayHaveLeftSchema |= statement.has(StatementKind.SCHEMA);
         hasPendingMode |= statement.has(StatementKind.MODE);
         hasLostCounts = false;
+        if (statement.setsRepeatableRead() != null) {
+            choseLevel(statement.setsRepeatableRead());
+        }
+    }
+
+    /** Notes whether the application has chosen REPEATABLE READ or another level for one transaction, or none. */
+    void choseLevel(@Nullable Boolean value) {
+        isRepeatableRead = value;
+    }
+
+    @Nullable
+    Boolean chosenLevel() {
+        return isRepeatableRead;
     }
 
     /** Notes that the application has an object of the driver, whose statements the guard does not see. */

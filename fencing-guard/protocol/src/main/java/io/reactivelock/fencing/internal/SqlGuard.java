@@ -9,8 +9,10 @@ import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TextCache;
 import io.reactivelock.shared.internal.TokenFloors;
+import io.reactivelock.shared.internal.TurnState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -114,7 +116,9 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
-        Mono<Void> advance = advanced(outside(resource, token, call.what(), call.result()), resource, token);
+        Mono<Void> sent = advanced(outside(resource, token, call.what(), call.result()), resource, token);
+        TurnState turn = KnownTurns.of(token);
+        Mono<Void> advance = turn == null ? sent : sent.doOnSuccess(done -> turn.noteAdvance(database));
         return isRecorded()
                 ? keptWithLeases(List.of(token), advance.doOnSuccess(done -> fenced(resource, token)))
                 : advance;
@@ -134,6 +138,12 @@ public final class SqlGuard<C> {
             }
         });
         return isRecorded() ? keptWithLeases(List.copyOf(tokens.values()), advance) : advance;
+    }
+
+    /** Tells whether a re-entry must advance again, to wait for a transaction that an earlier one has checked. */
+    public boolean awaitsAdvance(FencingToken token) {
+        TurnState turn = KnownTurns.of(token);
+        return turn != null && turn.awaitsAdvance(database);
     }
 
     private boolean isRecorded() {
@@ -162,11 +172,33 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> check(C connection, String resource, FencingToken token) {
-        return observed(fences.check(callers(connection), resource, token)).onErrorStop(); // G11
+        return check(connection, resource, token, null);
+    }
+
+    /**
+     * Checks a token in a caller's transaction.
+     *
+     * @param owner the thread of blocking code, whose later re-entries can go on with the checked transaction
+     */
+    public Mono<Void> check(C connection, String resource, FencingToken token, @Nullable Thread owner) {
+        return checking(List.of(token), owner, fences.check(callers(connection), resource, token));
     }
 
     public Mono<Void> check(C connection, Map<String, FencingToken> tokens) {
-        return observed(fences.check(callers(connection), tokens)).onErrorStop(); // G11
+        Mono<Void> check = fences.check(callers(connection), tokens);
+        return checking(List.copyOf(tokens.values()), null, check);
+    }
+
+    private Mono<Void> checking(List<FencingToken> tokens, @Nullable Thread owner, Mono<Void> check) {
+        return observed(Mono.deferContextual(context -> {
+                    Mono<Void> inTurns = check;
+                    for (FencingToken token : tokens) {
+                        List<TurnState> turns = KnownTurns.of(token, context);
+                        inTurns = turns.isEmpty() ? inTurns : CallTurns.ofCheck(turns, database, owner, inTurns);
+                    }
+                    return inTurns;
+                }))
+                .onErrorStop(); // G11
     }
 
     /** Runs the work in a guarded transaction, and at most once for an operation that is not null. */
@@ -176,7 +208,7 @@ public final class SqlGuard<C> {
             @Nullable String operation,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return write(fences.write(resource, token, operation), resource, token, work);
+        return write(fences.write(resource, token, operation), resource, token, operation, work);
     }
 
     /** Tells whether {@link #advanceAndWrite} needs only one commit. */
@@ -202,7 +234,7 @@ public final class SqlGuard<C> {
             // Only a refusal of this resource before the work is a failed advance, which a new grant may cure. A retry
             // after any later refusal would run the work twice.
             AtomicBoolean hasBegun = new AtomicBoolean();
-            return this.<T>write(form, resource, token, connection -> {
+            return this.<T>write(form, resource, token, null, connection -> {
                         hasBegun.set(true);
                         return work.apply(connection);
                     })
@@ -218,13 +250,16 @@ public final class SqlGuard<C> {
             GuardTransaction.Form form,
             String resource,
             FencingToken token,
+            @Nullable String operation,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
-        Mono<T> write =
-                Mono.deferContextual(context -> runner.run(inChain(form, resource, token, context), transaction -> {
-                    transaction.holds(token);
-                    return transaction.lend(marked);
-                }));
+        Mono<T> write = Mono.deferContextual(context -> {
+            Mono<T> run = runner.run(inChain(form, resource, token, context), transaction -> {
+                transaction.holds(token);
+                return transaction.lend(marked);
+            });
+            return CallTurns.mark(run, token, operation, context);
+        });
         return outside(resource, token, form.what(), write);
     }
 
@@ -246,11 +281,15 @@ public final class SqlGuard<C> {
 
     public Update update(String resource, FencingToken token, String sql) {
         Update update = fences.update(resource, token, sql);
-        return update.then(rows -> outside(resource, token, update.what(), rows));
+        return update.then(rows -> outside(resource, token, update.what(), inTurns(token, rows)));
     }
 
     public Update update(RowFence rows, String key, FencingToken token, String sql) {
-        return fences.update(rows, key, token, sql).then(this::observed);
+        return fences.update(rows, key, token, sql).then(written -> observed(inTurns(token, written)));
+    }
+
+    private static Mono<Long> inTurns(FencingToken token, Mono<Long> update) {
+        return Mono.deferContextual(context -> CallTurns.mark(update, token, null, context));
     }
 
     /** Records that the fence has a lease's token, so that the application's own writes under that lease are checked. */

@@ -10,6 +10,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.RecordFencingGuard;
+import io.reactivelock.fencing.internal.turns.TurnWork;
 import io.reactivelock.sql.internal.SqlServerConnections;
 import io.reactivelock.sql.internal.SqlServerFailure;
 import java.util.Objects;
@@ -99,8 +100,8 @@ public final class SqlServerFencingGuard extends RecordFencingGuard {
                         .run(
                                 options().lockTimeout(),
                                 check(connection, resource, token),
-                                Flux.<T>defer(() -> Flux.from(work.apply(connection)))
-                                        .reduce((first, next) -> first))));
+                                TurnWork.stoppable(Flux.<T>defer(() -> Flux.from(work.apply(connection)))
+                                        .reduce((first, next) -> first)))));
     }
 
     /**

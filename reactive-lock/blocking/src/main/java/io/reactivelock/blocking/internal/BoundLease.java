@@ -4,7 +4,9 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TokenFloors;
+import io.reactivelock.shared.internal.TurnState;
 import java.lang.ref.WeakReference;
 import java.util.Optional;
 import java.util.Set;
@@ -16,6 +18,12 @@ import reactor.core.Disposables;
 
 /** A lease under which threads work, and the outcomes that a guard has seen for their writes. Thread-safe. */
 public final class BoundLease {
+    /** The depth of a lease that ends with a call of {@code HeldLock.run}, whose frame shows the depth later. */
+    static final int SCOPED = -1;
+
+    /** The {@linkplain Callers#depth depth} of the task that has bound this lease. */
+    final int depth;
+
     /** The holder's thread, and those that run its propagated tasks. */
     final Set<ThreadLeases> threads = ConcurrentHashMap.newKeySet();
 
@@ -32,7 +40,8 @@ public final class BoundLease {
     private volatile boolean wasDisturbed;
     private volatile @Nullable FencingGuardException unknown;
 
-    private BoundLease(Lease lease, Predicate<Object> isFencedBy, boolean interrupts) {
+    private BoundLease(Lease lease, Predicate<Object> isFencedBy, boolean interrupts, int depth) {
+        this.depth = depth;
         this.lease = lease;
         this.isFencedBy = isFencedBy;
         this.interrupts = interrupts;
@@ -43,9 +52,10 @@ public final class BoundLease {
      * Binds a lease to the current thread.
      *
      * @param isFencedBy tests the key of a guard's fence
+     * @param isScoped whether {@code HeldLock.run} follows at once, which spares a fork-join worker a look at its stack
      */
-    public static BoundLease of(Lease lease, Predicate<Object> isFencedBy, boolean interrupts) {
-        BoundLease bound = new BoundLease(lease, isFencedBy, interrupts);
+    public static BoundLease of(Lease lease, Predicate<Object> isFencedBy, boolean interrupts, boolean isScoped) {
+        BoundLease bound = new BoundLease(lease, isFencedBy, interrupts, isScoped ? SCOPED : Callers.depth());
         bound.owner.add(bound);
         // The engine keeps its subscribers, and an abandoned lease must stop its renewals. (C9)
         WeakReference<BoundLease> weakly = new WeakReference<>(bound);
@@ -83,9 +93,16 @@ public final class BoundLease {
         return interrupts && hasLossSignal && !hasEnded;
     }
 
-    /** Tells whether a new transaction may begin under this lease. */
+    /**
+     * Tells whether a new transaction may begin under this lease. A task can outlast the re-entry that has started it,
+     * and then goes on under the outer lease. Its turn decides whether it may still write. (A19)
+     */
     public boolean isHeld() {
-        return !hasEnded && lease.isValid();
+        if (!hasEnded) {
+            return lease.isValid();
+        }
+        TurnState turn = hasEndedInTime && lease.isReentry() ? KnownTurns.of(lease.token()) : null;
+        return turn != null && turn.isLockHeld();
     }
 
     /** Tells whether the lease has ended before its holder was done. */

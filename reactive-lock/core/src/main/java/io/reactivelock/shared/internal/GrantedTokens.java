@@ -32,6 +32,10 @@ public final class GrantedTokens {
 
     /** Returns the equal token of a lease, or the argument if none is noted. */
     public static FencingToken own(FencingToken token) {
+        TurnState turn = KnownTurns.of(token);
+        if (turn != null) {
+            return turn.token(); // the token object of a re-entry ends before its outer lease
+        }
         WeakReference<FencingToken> known = OWN.get(token);
         FencingToken own = known == null ? null : known.get();
         return own == null ? token : own;

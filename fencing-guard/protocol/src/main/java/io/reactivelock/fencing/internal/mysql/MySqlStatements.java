@@ -52,6 +52,10 @@ final class MySqlStatements {
     private static final Pattern SETS_AUTO_COMMIT = Pattern.compile("(?:.*,)?\\s*+" + AUTO_COMMIT, FLAGS);
     private static final Pattern SETS_MODE = Pattern.compile("\\s++(?:transaction\\b|@@(?:transaction|tx)_)", FLAGS);
 
+    /** Its group is a level without a snapshot for the whole transaction. */
+    private static final Pattern SETS_LEVEL =
+            Pattern.compile("isolation(?:\\s++level\\s++|\\s*+:?=\\s*+['\"]?)(read|serializable)?", FLAGS);
+
     /** MariaDB's {@code SET STATEMENT} runs another statement, and a change of an account commits. */
     private static final Pattern SETS_MORE = Pattern.compile("\\s++(?:statement|password|default\\s++role)\\b", FLAGS);
 
@@ -71,6 +75,10 @@ final class MySqlStatements {
                 kinds.stream().flatMap(List::stream).noneMatch(kind -> kind == UNCHECKABLE || isSwitch(kind));
         UserStatement all =
                 kinds.size() == 1 ? earlier.then(kinds.get(0)) : earlier.then(isCheckable ? PROCEDURE : UNCHECKABLE);
+        Matcher level = SETS_LEVEL.matcher(sql);
+        if (all.has(StatementKind.MODE) && level.find()) {
+            all = all.settingLevel(level.group(1) == null);
+        }
         return COUNT.matcher(readings.get(0)).find() ? all.askingForCounts() : all;
     }
 

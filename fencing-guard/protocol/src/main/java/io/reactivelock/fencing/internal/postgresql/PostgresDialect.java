@@ -222,6 +222,18 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
+    public boolean mayTakeSnapshot(UserStatement statement) {
+        return statement.needsEntry(false);
+    }
+
+    @Override
+    public Mono<Boolean> keepsSnapshot(Link<?> link, @Nullable Boolean isRepeatableRead) {
+        return link.sendPatiently("SHOW transaction_isolation")
+                .map(reply -> Isolation.parse(reply.text()).compareTo(Isolation.REPEATABLE_READ) >= 0)
+                .onErrorComplete(error -> "25P02".equals(state(error)));
+    }
+
+    @Override
     public boolean endsTransaction(String sql) {
         return StatementText.endsTransaction(sql);
     }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param undoesLooseWork whether it rolls back a write that no {@code BEGIN} of its own has preceded
  * @param asksForCounts whether it asks the server for the row counts of the statement before it
  * @param isSeveral whether it is a batch, or a text with more than one statement
+ * @param setsRepeatableRead whether the level that it sets for one transaction on MySQL is that one, if it sets any
  */
 public record UserStatement(
         StatementKind weight,
@@ -25,11 +26,12 @@ public record UserStatement(
         boolean worksAfterEnd,
         boolean undoesLooseWork,
         boolean asksForCounts,
-        boolean isSeveral) {
+        boolean isSeveral,
+        @Nullable Boolean setsRepeatableRead) {
 
     /** An empty batch, or a request that has no effect on a transaction, such as a new timeout. */
     public static final UserStatement NONE =
-            new UserStatement(StatementKind.SETTING, Set.of(), null, false, false, false, false, false);
+            new UserStatement(StatementKind.SETTING, Set.of(), null, false, false, false, false, false, null);
 
     /** The start of a batch. */
     public static final UserStatement BATCH = NONE.then(StatementKind.SERIES);
@@ -54,7 +56,8 @@ public record UserStatement(
                 worksAfterEnd || (isWork && ends()),
                 undoesLooseWork || (next == StatementKind.ROLLBACK && hasOpenWork && boundary != StatementKind.BEGIN),
                 asksForCounts,
-                !kinds.isEmpty());
+                !kinds.isEmpty(),
+                setsRepeatableRead);
     }
 
     /** Returns the effects of these statements and several more. */
@@ -67,7 +70,29 @@ public record UserStatement(
     }
 
     public UserStatement askingForCounts() {
-        return new UserStatement(weight, kinds, boundary, hasOpenWork, worksAfterEnd, undoesLooseWork, true, isSeveral);
+        return new UserStatement(
+                weight,
+                kinds,
+                boundary,
+                hasOpenWork,
+                worksAfterEnd,
+                undoesLooseWork,
+                true,
+                isSeveral,
+                setsRepeatableRead);
+    }
+
+    public UserStatement settingLevel(boolean isRepeatableRead) {
+        return new UserStatement(
+                weight,
+                kinds,
+                boundary,
+                hasOpenWork,
+                worksAfterEnd,
+                undoesLooseWork,
+                asksForCounts,
+                isSeveral,
+                isRepeatableRead);
     }
 
     public boolean has(StatementKind kind) {

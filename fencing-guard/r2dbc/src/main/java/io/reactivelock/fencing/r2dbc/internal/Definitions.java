@@ -1,7 +1,9 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
+import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.TransactionDefinition;
 import io.reactivelock.fencing.internal.Beginning;
+import io.reactivelock.fencing.internal.Isolation;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -21,10 +23,21 @@ final class Definitions {
      * @param isReadOnly the mode of the transaction, which a second begin does not change
      */
     static Beginning beginning(@Nullable TransactionDefinition definition, boolean isReadOnly) {
-        boolean setsIsolation =
-                definition != null && definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL) != null;
+        IsolationLevel level =
+                definition == null ? null : definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL);
         return new Beginning(
-                !asksReadOnly(definition) && !setsIsolation && isPlain(definition), isReadOnly, setsIsolation);
+                !asksReadOnly(definition) && level == null && isPlain(definition),
+                isReadOnly,
+                level == null ? Isolation.SESSION : isolation(level));
+    }
+
+    /** An application can make up a level. The server judges it, and until then it counts as one with a snapshot. */
+    private static Isolation isolation(IsolationLevel level) {
+        try {
+            return Isolation.parse(level.asSql());
+        } catch (IllegalArgumentException unknown) {
+            return Isolation.REPEATABLE_READ;
+        }
     }
 
     /** A driver's own type of definition can have further attributes. */

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionNotes;
 import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.text.UserStatement;
@@ -9,17 +10,20 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * The guard's steps around one run of a statement that needs a step after it, and has its turn.
  *
  * @param transaction the open transaction, or in auto-commit one for this statement alone
+ * @param sender the Context of the statement's subscriber
  * @param failIfLost fails if a lease of the connection is lost
  * @param follow learns whether the application has an open transaction afterwards
  */
 record GuardSteps(
         ApplicationTransaction<Connection> transaction,
         UserStatement statement,
+        ContextView sender,
         boolean isAlone,
         ConnectionState state,
         SessionNotes notes,
@@ -54,12 +58,13 @@ record GuardSteps(
     }
 
     private Mono<Void> before() {
+        Mono<Void> admitted = transaction.admit(sender, statement, isAlone, null);
         if (isAlone) {
             Mono<Void> enter = Mono.defer(() -> transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty()));
-            return orRollBack(transaction.locate().then(enter));
+            Mono<Void> located = OptionalSteps.then(admitted, transaction::locate);
+            return orRollBack(located.then(enter));
         }
-        return transaction
-                .before(statement, state.isReadOnly())
+        return OptionalSteps.then(admitted, () -> transaction.before(statement, state.isReadOnly()))
                 .then(statement.ends() ? Mono.defer(transaction::renewGate) : Mono.empty());
     }
 

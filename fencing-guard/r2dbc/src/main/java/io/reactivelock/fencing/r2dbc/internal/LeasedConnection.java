@@ -272,7 +272,7 @@ final class LeasedConnection {
         if (transaction.needsStepAfter(statement, isAlone)) {
             return turn.handOver(
                     request.parts().isEmpty()
-                            ? RequestWithStepAfter.run(session(), turn, () -> steps(statement), request, isAlone)
+                            ? RequestWithStepAfter.run(session(), turn, () -> steps(statement, turn), request, isAlone)
                             : Series.run(request.parts(), Driver.of(session()), turn, turns, this::send));
         }
         Flux<Object> gated = R2dbcHandle.gated(
@@ -284,7 +284,9 @@ final class LeasedConnection {
                 !request.parts().isEmpty());
         Mono<Void> before = isAlone
                 ? transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty())
-                : transaction.before(statement, state.isReadOnly());
+                : OptionalSteps.then(
+                        transaction.admit(turn.context(), statement, false, null),
+                        () -> transaction.before(statement, state.isReadOnly()));
         return OptionalSteps.then(before, () -> {
             notes.sending(statement);
             return turn.handOver(request.parts().isEmpty() ? gated : gated.concatWith(Mono.defer(this::afterSeries)));
@@ -302,12 +304,13 @@ final class LeasedConnection {
     }
 
     /** In auto-commit, a statement gets a transaction of its own. */
-    private GuardSteps steps(UserStatement statement) {
+    private GuardSteps steps(UserStatement statement, RequestInTurn turn) {
         boolean isAlone = !isInTransaction();
         ApplicationTransaction<Connection> transaction = isAlone ? chain.on(real, notes) : current;
         return new GuardSteps(
                 transaction,
                 statement,
+                turn.context(),
                 isAlone,
                 state,
                 notes,
@@ -405,6 +408,7 @@ final class LeasedConnection {
     private Mono<Void> openNext() {
         Begun ended = state.begun();
         state.onEnd(hasFailedEntry(), current.isUnusable());
+        current.endTurns();
         if (isBroken()) {
             return Mono.empty();
         }
@@ -480,6 +484,9 @@ final class LeasedConnection {
     }
 
     private Mono<Void> giveBack(boolean isUnusable) {
+        if (turns.isFree()) { // a commit that outlasts the close ends its turns itself
+            current.endTurns();
+        }
         return Mono.create(sink -> PooledConnections.giveBack(
                 real, isUnusable, chain.timeouts(), Context.of(sink.contextView()), sink::success));
     }

@@ -6,6 +6,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
  * One subscription to a request of a {@link LeasedConnection}. In its turn, it takes the guard's steps before the request,
@@ -44,6 +45,10 @@ final class RequestInTurn {
                         .subscribe(null, null, this::end, Context.of(subscriber.contextView()));
             }
         });
+    }
+
+    ContextView context() {
+        return subscriber.contextView();
     }
 
     /** Lets the subscriber subscribe to the request, so that the driver has it before the turn passes on. */

@@ -3,6 +3,8 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnState;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -51,7 +53,16 @@ final class KeptTurn {
         return pending;
     }
 
+    /** Returns null until a re-entry of the transaction has got its turn. */
+    synchronized @Nullable Lease kept() {
+        return kept;
+    }
+
     private void settle(@Nullable Lease granted) {
+        TurnState turn = granted == null ? null : KnownTurns.of(granted.token());
+        if (turn != null) {
+            turn.keep();
+        }
         synchronized (this) {
             pending = null;
             kept = granted == null ? kept : granted;

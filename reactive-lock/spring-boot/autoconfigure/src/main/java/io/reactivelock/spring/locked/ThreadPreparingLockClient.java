@@ -4,8 +4,10 @@ import io.reactivelock.DelegatingLockClient;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.blocking.internal.Callers;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnState;
 import io.reactivelock.spring.internal.orm.OrmSessions;
 import org.jspecify.annotations.Nullable;
 import org.springframework.transaction.support.TransactionSynchronization;
@@ -37,8 +39,8 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
 
     private Mono<Lease> prepared(LockRequest request, boolean isSingleTry, Mono<Lease> acquire) {
         String lock = request.name();
-        Lease outer = request.isReentrant() ? HeldLock.current(lock).orElse(null) : null;
-        if (outer != null && outer.isValid()) {
+        Lease outer = request.isReentrant() ? Callers.outerLease(lock).orElse(null) : null;
+        if (outer != null && canEnter(outer)) {
             if (ThreadLeases.ownNamed(lock).isEmpty()) {
                 OrmSessions.forgetEarlierReads(lock); // a branch has read before its turn
             }
@@ -58,6 +60,12 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
         return acquire;
     }
 
+    /** A task can outlast the re-entry that has started it, and then enters the lease around that one. */
+    private static boolean canEnter(Lease outer) {
+        TurnState turn = KnownTurns.of(outer.token());
+        return turn == null ? outer.isValid() : turn.isLockHeld();
+    }
+
     /** Returns null if the thread has no transaction. */
     private static @Nullable KeptTurn keptTurn(Lease outer) {
         KeptTurn.Key key = new KeptTurn.Key(outer);
@@ -69,10 +77,12 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
         }
         KeptTurn turn = new KeptTurn(outer);
         TransactionSynchronizationManager.bindResource(key, turn);
+        Runnable endLoan = Callers.lendToTasks(outer, turn::kept);
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void afterCompletion(int status) {
                 TransactionSynchronizationManager.unbindResource(key);
+                endLoan.run();
                 turn.end();
             }
         });

@@ -11,6 +11,7 @@ import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.spring.shapes.JdbcShop.Sales;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -194,6 +195,31 @@ class JdbcTransactionsTest {
         });
 
         assertThat(List.of(site.sold("plain", sku), site.sold("strict", sku))).containsExactly(1L, 1L);
+    }
+
+    @Test
+    void aTaskOfATransactionEntersItsTurn() { // A18
+        String sku = Site.newSku();
+        CompletableFuture<Boolean> hasEntered = new CompletableFuture<>();
+        CompletableFuture<Boolean> hasCommitted = new CompletableFuture<>();
+        List<Future<?>> outlasting = new ArrayList<>();
+
+        sales.locked(sku, () -> {
+            sales.inTransaction(() -> {
+                sales.locked(sku, () -> shop.sql().queryForList("SELECT sold FROM plain"));
+                await(threads.submit(HeldLock.carrying(() -> sales.locked(sku, shop.sale("strict", sku)))));
+                outlasting.add(threads.submit(HeldLock.carrying(() -> sales.locked(sku, () -> {
+                    hasEntered.complete(true);
+                    await(hasCommitted);
+                    shop.sale("strict", sku).run();
+                }))));
+                await(hasEntered);
+            });
+            hasCommitted.complete(true);
+            outlasting.forEach(JdbcTransactionsTest::await);
+        });
+
+        assertThat(site.sold("strict", sku)).isEqualTo(2);
     }
 
     @Test

@@ -1,0 +1,70 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.internal.turns.TurnWork;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.sql.internal.Lender;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/**
+ * The turns in which a guard or a tool writes on a connection of its own. (A19)
+ *
+ * @param operation the id of a write that happens at most once, whose repeat can settle an unknown outcome
+ */
+record CallTurns(List<TurnState> turns, @Nullable String operation) {
+
+    /** Shows the runner the turns of a call with a token. */
+    static <T> Mono<T> mark(Mono<T> call, FencingToken token, @Nullable String operation, ContextView context) {
+        List<TurnState> turns = KnownTurns.of(token, context);
+        return turns.isEmpty()
+                ? call
+                : call.contextWrite(own -> own.put(CallTurns.class, new CallTurns(turns, operation)));
+    }
+
+    /**
+     * Returns the marked turns and those of the leases that each commit checks, or null if there are none.
+     *
+     * @param isChecked tests the token of a lease in the Context
+     */
+    static @Nullable CallTurns in(ContextView context, Predicate<FencingToken> isChecked) {
+        CallTurns marked = context.getOrDefault(CallTurns.class, null);
+        List<TurnState> around = Lender.isExempt(context) ? List.of() : KnownTurns.in(context);
+        if (around.isEmpty()) {
+            return marked;
+        }
+        List<TurnState> all = new ArrayList<>(marked == null ? List.of() : marked.turns);
+        around.stream().filter(turn -> isChecked.test(turn.token())).forEach(all::add);
+        return all.isEmpty() ? null : new CallTurns(all, marked == null ? null : marked.operation);
+    }
+
+    /** Surrounds the use of a borrowed connection, which the lender never cancels. */
+    <T> Mono<T> around(Mono<T> use) {
+        TurnWork work = new TurnWork(operation);
+        return work.around(turns, use.doOnSuccess(committed -> work.noteCommit()));
+    }
+
+    /** Fails a transaction before its commit, if a turn was cancelled or lost during the work. */
+    <T> Mono<T> unlessEnded(Mono<T> work) {
+        return work.doOnSuccess(done -> turns.forEach(TurnWork::requireCurrent));
+    }
+
+    /** Runs a check in a transaction that the caller ends. The next turn's advance waits for that end. */
+    static Mono<Void> ofCheck(List<TurnState> turns, Object fence, @Nullable Thread owner, Mono<Void> check) {
+        return Mono.using(
+                () -> new TurnWork(null),
+                work -> {
+                    for (TurnState turn : turns) {
+                        work.hold(turn, null);
+                        turn.noteUnwatched(fence, owner);
+                    }
+                    return check;
+                },
+                TurnWork::end);
+    }
+}

@@ -1,0 +1,77 @@
+package io.reactivelock.internal;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import org.reactivestreams.Subscription;
+import reactor.core.publisher.BaseSubscriber;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.FluxSink;
+import reactor.core.publisher.Operators;
+import reactor.util.context.Context;
+
+/**
+ * The stream of a re-entry on its way to its consumer. A consumer that re-enters the same lock waits for the end of the
+ * stream, and the stream waits for its demand. No Context shows who consumes, so any request that arrives after the
+ * first element lets the stream read ahead of the demand and end. Until then, the demand passes unchanged. (A22)
+ */
+final class ReadAhead<T> extends BaseSubscriber<T> {
+    private final Turn turn;
+    private final FluxSink<T> sink;
+    private final AtomicBoolean isAhead = new AtomicBoolean();
+    private final AtomicLong demanded = new AtomicLong();
+    private long received;
+
+    private ReadAhead(Turn turn, FluxSink<T> sink) {
+        this.turn = turn;
+        this.sink = sink;
+    }
+
+    static <T> Flux<T> of(Turn turn, Flux<T> stream) {
+        return Flux.create(sink -> {
+            ReadAhead<T> reader = new ReadAhead<>(turn, sink);
+            sink.onCancel(reader);
+            stream.subscribe(reader);
+        });
+    }
+
+    @Override
+    public Context currentContext() {
+        return Context.of(sink.contextView());
+    }
+
+    @Override
+    protected void hookOnSubscribe(Subscription subscription) {
+        turn.readAhead = this::readAhead;
+        sink.onRequest(this::demand);
+    }
+
+    private void demand(long n) {
+        demanded.accumulateAndGet(n, Operators::addCap);
+        request(n);
+    }
+
+    private void readAhead() {
+        if (isAhead.compareAndSet(false, true)) {
+            request(Turn.MOST_READ_AHEAD + 1L);
+        }
+    }
+
+    @Override
+    protected void hookOnNext(T value) {
+        turn.noteEmission();
+        sink.next(value);
+        if (++received - demanded.get() > Turn.MOST_READ_AHEAD && !turn.isFull) {
+            turn.turns.overflow(turn);
+        }
+    }
+
+    @Override
+    protected void hookOnComplete() {
+        sink.complete();
+    }
+
+    @Override
+    protected void hookOnError(Throwable error) {
+        sink.error(error);
+    }
+}

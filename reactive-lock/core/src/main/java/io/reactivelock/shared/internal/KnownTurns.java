@@ -1,0 +1,113 @@
+package io.reactivelock.shared.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.Lease;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import reactor.util.context.ContextView;
+
+/**
+ * Finds the turn to which a call belongs. A late write often has nothing but its token, so each turn has an equal token
+ * with a {@link Holder} object of its own, which also survives {@code forAnyResource()}. A lease without a re-entry
+ * has no entry here. Thread-safe.
+ */
+public final class KnownTurns {
+    private static final Map<Key, TurnState> TURNS = new ConcurrentHashMap<>();
+    private static final ReferenceQueue<Holder> COLLECTED = new ReferenceQueue<>();
+    private static final AtomicLong COMMITS = new AtomicLong();
+
+    private KnownTurns() {}
+
+    /** Compares holders by identity. */
+    private static final class Key extends WeakReference<Holder> {
+        private final int hash;
+
+        Key(Holder holder, @Nullable ReferenceQueue<Holder> queue) {
+            super(holder, queue);
+            hash = System.identityHashCode(holder);
+        }
+
+        @Override
+        public boolean equals(@Nullable Object other) {
+            Holder own = get();
+            return this == other || (own != null && other instanceof Key key && key.refersTo(own));
+        }
+
+        @Override
+        public int hashCode() {
+            return hash;
+        }
+    }
+
+    /** Returns the token of a new turn. The turn must not keep it reachable. */
+    public static FencingToken newToken(TurnState turn) {
+        forgetCollected();
+        FencingToken outer = turn.token();
+        Holder own = new Holder(outer.holder().high(), outer.holder().low());
+        TURNS.put(new Key(own, COLLECTED), turn);
+        return new FencingToken(outer.value(), own, outer.lock());
+    }
+
+    private static void forgetCollected() {
+        for (Reference<?> gone = COLLECTED.poll(); gone instanceof Key key; gone = COLLECTED.poll()) {
+            TURNS.remove(key);
+        }
+    }
+
+    /** Returns the turn whose lease has handed out a token, or null. */
+    public static @Nullable TurnState of(FencingToken token) {
+        if (TURNS.isEmpty()) {
+            return null;
+        }
+        forgetCollected();
+        return TURNS.get(new Key(token.holder(), null));
+    }
+
+    /** Returns the innermost turn of each lock in a Context. */
+    public static List<TurnState> in(ContextView context) {
+        if (!context.hasKey(TurnState.class)) {
+            return List.of();
+        }
+        List<TurnState> turns = new ArrayList<>(1);
+        context.forEach((key, value) -> {
+            TurnState turn = value instanceof Lease lease && lease.isReentry() ? of(lease.token()) : null;
+            if (turn != null && !turns.contains(turn)) {
+                turns.add(turn);
+            }
+        });
+        return turns;
+    }
+
+    /** Returns the turns of a call. Inside a turn, a caller can also present the outer lease's token, or a copy. */
+    public static List<TurnState> of(FencingToken token, ContextView context) {
+        TurnState own = of(token);
+        List<TurnState> around = in(context);
+        if (around.isEmpty()) {
+            return own == null ? List.of() : List.of(own);
+        }
+        around.removeIf(
+                turn -> turn.equals(own) || !turn.token().forAnyResource().equals(token.forAnyResource()));
+        if (own != null) {
+            around.add(own);
+        }
+        return around;
+    }
+
+    /** Returns the present moment in the order of the commits of all turns. */
+    public static long moment() {
+        return COMMITS.get();
+    }
+
+    /** Returns the moment of a new commit, which is after each earlier {@link #moment}. */
+    public static long nextMoment() {
+        return COMMITS.incrementAndGet();
+    }
+}
