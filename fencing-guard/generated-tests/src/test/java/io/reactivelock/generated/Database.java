@@ -113,6 +113,10 @@ public final class Database implements AutoCloseable {
         return jdbcUrl;
     }
 
+    public String r2dbcUrl() {
+        return r2dbcUrl;
+    }
+
     public Vertx vertx() {
         return vertx;
     }
