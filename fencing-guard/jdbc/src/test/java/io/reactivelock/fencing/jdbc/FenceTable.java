@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.PostgresServer;
@@ -18,6 +19,11 @@ final class FenceTable implements AutoCloseable {
     /** The token of each fence from {@link #fill}. Their holder is {@code Holder(1, 1)}. */
     static final long TOKEN = 5;
 
+    /** A measurement has a million fences, and the timeouts that users have. */
+    static final boolean IS_MEASURED = Boolean.getBoolean("reactivelock.long");
+
+    private static final FencingGuardOptions PATIENT =
+            FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE.multipliedBy(2)).lockTimeout(Database.PATIENCE);
     private static final String HOLDER = "00000000000000010000000000000001";
 
     final JdbcFencingGuard guard;
@@ -32,7 +38,7 @@ final class FenceTable implements AutoCloseable {
         pool.setJdbcUrl(url);
         pool.setMinimumIdle(1);
         pool.setConnectionTimeout(Database.PATIENCE.toMillis());
-        guard = JdbcFencingGuard.create(pool);
+        guard = JdbcFencingGuard.create(pool, IS_MEASURED ? FencingGuardOptions.defaults() : PATIENT);
         guard.createSchema();
     }
 

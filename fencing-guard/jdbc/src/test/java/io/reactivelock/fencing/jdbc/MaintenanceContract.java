@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import reactor.core.publisher.Mono;
 
 /** A raise and a cleaning of many fences, while other sessions use some of them. */
@@ -112,8 +113,9 @@ abstract class MaintenanceContract {
     /** Takes a million fences with {@code -Dreactivelock.long=true}. It only prints the times. */
     @Test
     @Tag("nightly")
+    @Timeout(value = 30, unit = TimeUnit.MINUTES)
     void callsGoOnDuringARaiseAndACleaning() throws Exception { // E12, E19
-        int fences = Boolean.getBoolean("reactivelock.long") ? 1_000_000 : 10_000;
+        int fences = FenceTable.IS_MEASURED ? 1_000_000 : 10_000;
         LockClient locks = LockClient.create(InMemoryLockBackend.create());
         table.fill(fences);
         lockAndAdvance(locks, "first");
