@@ -2,6 +2,15 @@
 groups:
   - name: reactive-lock
     rules:
+      # A store that does not answer ends an acquire with "error". The outcome "timeout" means that the lock was held.
+      - alert: ReactiveLockStoreUnreachable
+        expr: sum by (job) (increase(reactive_lock_acquire_seconds_count{outcome="error"}[5m])) > 0 or sum by (job) (increase(reactive_lock_renewals_total{outcome="failed"}[5m])) > 10
+        labels:
+          severity: critical
+        annotations:
+          summary: The lock store of {{ $labels.job }} fails or does not answer
+          description: No lock can be taken, and held locks expire. The application's log has the cause.
+
       # Half of the default wait time of 10 s: callers are about to time out.
       - alert: ReactiveLockWaitTooLong
         expr: max by (job, lock) (reactive_lock_acquire_seconds_max{outcome=~"acquired|timeout"}) > 5

@@ -4,9 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
+import io.reactivelock.testkit.FaultyLockBackend;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testkit.LockFault;
+import io.reactivelock.testkit.LockOperation;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +28,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+import reactor.test.scheduler.VirtualTimeScheduler;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -157,8 +167,36 @@ class MonitoringTest {
     @Test
     @DisplayName("warn of long waits, lost leases and refused writes")
     void warnOfLongWaitsLostLeasesAndRefusedWrites() throws IOException {
-        assertThat(alertExpressions()).hasSize(3);
+        assertThat(alertExpressions()).hasSize(4);
         assertThat(Files.readString(ALERTS))
                 .contains("ReactiveLockWaitTooLong", "ReactiveLockLeaseLost", "FencingGuardStaleWrite");
+    }
+
+    @Test
+    @DisplayName("warn of a store that does not answer, and not of a held lock")
+    void warnOfAnUnreachableStore() throws IOException {
+        PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        FaultyLockBackend store = FaultyLockBackend.around(InMemoryLockBackend.create(time), time);
+        LockClient locks = LockClient.create(
+                store, LockClientOptions.defaults().scheduler(time).observer(LockMetrics.create(registry)));
+        Mono<Void> work = locks.<Void>withLock(LockRequest.of("order:1"), lease -> Mono.never())
+                .onErrorComplete();
+        String errors = "reactive_lock_acquire_seconds_count{lock=\"order\",outcome=\"error\"} ";
+
+        work.subscribe();
+        work.subscribe();
+        time.advanceTimeBy(Duration.ofMinutes(1));
+        assertThat(registry.scrape()).contains(errors + "0");
+
+        Stream.of(LockOperation.values()).forEach(operation -> store.always(operation, LockFault.delayRequest(Duration.ofDays(1))));
+        time.advanceTimeBy(Duration.ofMinutes(1));
+        work.subscribe();
+        time.advanceTimeBy(Duration.ofMinutes(1));
+        time.dispose();
+
+        assertThat(registry.scrape()).contains(errors + "1");
+        assertThat(alertExpressions())
+                .anyMatch(alert -> alert.contains("reactive_lock_acquire_seconds_count{outcome=\"error\"}"));
     }
 }
