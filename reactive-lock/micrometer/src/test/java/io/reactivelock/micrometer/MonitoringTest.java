@@ -189,7 +189,8 @@ class MonitoringTest {
         time.advanceTimeBy(Duration.ofMinutes(1));
         assertThat(registry.scrape()).contains(errors + "0");
 
-        Stream.of(LockOperation.values()).forEach(operation -> store.always(operation, LockFault.delayRequest(Duration.ofDays(1))));
+        Stream.of(LockOperation.values())
+                .forEach(operation -> store.always(operation, LockFault.delayRequest(Duration.ofDays(1))));
         time.advanceTimeBy(Duration.ofMinutes(1));
         work.subscribe();
         time.advanceTimeBy(Duration.ofMinutes(1));

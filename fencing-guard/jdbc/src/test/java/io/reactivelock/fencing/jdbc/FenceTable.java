@@ -22,8 +22,9 @@ final class FenceTable implements AutoCloseable {
     /** A measurement has a million fences, and the timeouts that users have. */
     static final boolean IS_MEASURED = Boolean.getBoolean("reactivelock.long");
 
-    private static final FencingGuardOptions PATIENT =
-            FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE.multipliedBy(2)).lockTimeout(Database.PATIENCE);
+    private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .replyTimeout(Database.PATIENCE.multipliedBy(2))
+            .lockTimeout(Database.PATIENCE);
     private static final String HOLDER = "00000000000000010000000000000001";
 
     final JdbcFencingGuard guard;
