@@ -17,16 +17,16 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Decides for each locked method whether a pool can see its lease. It reads only bean definitions, and asks no database.
- * A method that passes is watched, because its writes can still take a way that no definition shows.
+ * Decides for each locked method whether a pool can see its lease. It reads only bean definitions, and asks no
+ * database. A method that passes is watched, because its writes can still take a way that no definition shows.
  *
  * <pre>
- * the method                                          fenced = TRUE    by default
- * --------------------------------------------------  ---------------  ----------
- * has the guard of another store, or there is no pool  is left alone    is left alone
- * has no fenced pool that can see its lease           stops the start  warns
- * the same, but its bean can hand the lease over      warns            warns
- * any other                                           is watched       is watched
+ * the method                                      fenced = TRUE    by default
+ * ----------------------------------------------  ---------------  -------------
+ * has the guard of another store                  is left alone    is left alone
+ * has pools, but none that can see its lease      stops the start  warns
+ * the same, but its bean can hand the lease over  warns            warns
+ * any other                                       is watched       is watched
  * </pre>
  */
 final class FenceCoverage {
@@ -47,7 +47,8 @@ final class FenceCoverage {
     MethodFence of(Method method, Class<?> targetClass, List<MergedAnnotation<Locked>> annotations) {
         MethodFence fence = new MethodFence();
         if (beans.containsBean(FencedPools.NAME)) {
-            Runnable judge = () -> new Verdict(beans, method, targetClass).apply(annotations, fence);
+            Runnable judge =
+                    () -> new Verdict(beans, method, ClassUtils.getUserClass(targetClass)).apply(annotations, fence);
             if (!postpone(judge)) {
                 judge.run();
             }
@@ -140,8 +141,8 @@ final class FenceCoverage {
             }
             return Optional.of(
                     isBlocking
-                            ? "the lease of a blocking method stays on its thread, where no R2DBC pool can see it; return"
-                                    + " a Mono or a Flux, or add fencing-guard-jdbc for writes through JDBC"
+                            ? "the lease of a blocking method stays on its thread, where no R2DBC pool can see it;"
+                                    + " return a Mono or a Flux, or add fencing-guard-jdbc for writes through JDBC"
                             : "the lease of a reactive or suspending method stays in the Reactor Context, where no JDBC"
                                     + " pool can see it; put @Locked on a blocking method, and call that one");
         }

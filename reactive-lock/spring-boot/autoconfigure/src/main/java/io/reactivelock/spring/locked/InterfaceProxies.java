@@ -13,8 +13,8 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Finds the locked methods that a proxy of interfaces does not have. Only the bean itself can call them, and such a call
- * takes no lock. A caller that holds the lock already is correct, so only {@code fenced = TRUE} stops the start.
+ * Finds the locked methods that a proxy of interfaces does not have. Only the bean itself can call them, and such a
+ * call takes no lock. A caller that holds the lock already is correct, so only {@code fenced = TRUE} stops the start.
  */
 final class InterfaceProxies {
     private static final Logger LOG = Loggers.getLogger(Locked.class);

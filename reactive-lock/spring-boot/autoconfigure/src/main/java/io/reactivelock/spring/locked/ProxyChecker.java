@@ -70,7 +70,10 @@ final class ProxyChecker implements BeanPostProcessor, SmartInitializingSingleto
         }
     }
 
-    /** Checks the lazy beans against the proxies that Spring will give them. An interface tells too little about its bean. */
+    /**
+     * Checks the lazy beans against the proxies that Spring will give them. An interface tells too little about its
+     * bean.
+     */
     @Override
     public void afterSingletonsInstantiated() {
         if (!(beans.getSingleton(AopConfigUtils.AUTO_PROXY_CREATOR_BEAN_NAME)

@@ -62,7 +62,9 @@ final class TestChecks {
         };
     }
 
-    /** Returns a guard that logs in by itself, if the pool allows that. The test may hold the pool's only connection. */
+    /**
+     * Returns a guard that logs in by itself, if the pool allows that. The test may hold the pool's only connection.
+     */
     private static FencingGuard besidePool(FencingGuard guard) {
         try {
             return PoolTwin.of((DataSource) guard.fence())

@@ -10,13 +10,16 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 
-/** A wrapper of another library that owns the transaction: it lends one connection again and again, and commits below it. */
+/**
+ * A wrapper of another library that owns the transaction: it lends one connection again and again, and commits below
+ * it.
+ */
 class SharingSource extends AbstractDataSource {
     private static final Set<String> IGNORED = Set.of("close", "commit", "rollback", "setAutoCommit");
+    private static final ThreadLocal<@Nullable Connection> SHARED = new ThreadLocal<>();
 
     private final DataSource pool;
     private final boolean handlesClose;
-    private final ThreadLocal<@Nullable Connection> shared = new ThreadLocal<>();
 
     /**
      * @param handlesClose whether a handle reports its own close, although the connection stays open
@@ -29,19 +32,19 @@ class SharingSource extends AbstractDataSource {
     public void inTransaction(Runnable work) {
         try (Connection connection = pool.getConnection()) {
             connection.setAutoCommit(false);
-            shared.set(connection);
+            SHARED.set(connection);
             work.run();
             connection.commit();
         } catch (SQLException e) {
             throw new IllegalStateException(e);
         } finally {
-            shared.remove();
+            SHARED.remove();
         }
     }
 
     @Override
     public Connection getConnection() throws SQLException {
-        Connection open = shared.get();
+        Connection open = SHARED.get();
         return open == null ? pool.getConnection() : handle(open);
     }
 

@@ -83,15 +83,17 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
-        if (hasHibernate && pools.isOn() && Jpa.isFactory(bean) && !hasBean(JTA)) {
-            HibernateTenants.of(bean, beans.getBeanClassLoader()).ifPresent(tenants -> {
-                hasTenants = true;
-                tenants.install(
-                        bean,
-                        register(tenants, name + "[tenants]"),
-                        (tenant, pool) ->
-                                isKnown(pool) ? pool : fence(pool, name + "[" + tenant + "]", PoolFence.Role.OTHER));
-            });
+        // No method or lambda of this bean may have that type in its signature, because Spring would load it.
+        HibernateTenants tenants = hasHibernate && pools.isOn() && Jpa.isFactory(bean) && !hasBean(JTA)
+                ? HibernateTenants.of(bean, beans.getBeanClassLoader()).orElse(null)
+                : null;
+        if (tenants != null) {
+            hasTenants = true;
+            tenants.install(
+                    bean,
+                    register(tenants, name + "[tenants]"),
+                    (tenant, pool) ->
+                            isKnown(pool) ? pool : fence(pool, name + "[" + tenant + "]", PoolFence.Role.OTHER));
         }
         return bean;
     }

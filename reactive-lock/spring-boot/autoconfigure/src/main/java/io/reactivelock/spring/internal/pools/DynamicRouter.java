@@ -12,8 +12,8 @@ import javax.sql.DataSource;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The router of the library dynamic-datasource. Inside {@code @DSTransactional}, it lends one connection again and again,
- * and commits below it. Its targets must therefore have their fences before they lend. Thread-safe.
+ * The router of the library dynamic-datasource. Inside {@code @DSTransactional}, it lends one connection again and
+ * again, and commits below it. Its targets must therefore have their fences before they lend. Thread-safe.
  */
 final class DynamicRouter {
     private static final String ROUTER = "com.baomidou.dynamic.datasource.DynamicRoutingDataSource";

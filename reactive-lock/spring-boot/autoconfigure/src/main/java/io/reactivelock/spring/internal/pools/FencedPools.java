@@ -93,7 +93,10 @@ public final class FencedPools implements PoolReport {
     public void use(ListableBeanFactory beans) {
         noteHolder();
         if (hasSearched.compareAndSet(false, true)) {
-            beans.getBeansOfType(PoolPostProcessor.class, false, false).values().forEach(PoolPostProcessor::findOthers);
+            for (PoolPostProcessor<?> driver :
+                    beans.getBeansOfType(PoolPostProcessor.class, false, false).values()) {
+                driver.findOthers();
+            }
         }
     }
 

@@ -25,17 +25,19 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Hibernate's provider of the tenants' connections. If it only selects a pool, that pool is fenced. Any other provider is a
- * router whose targets nobody can list, and still prepares and releases each connection. Loaded only with Hibernate and
- * spring-orm. Thread-safe.
+ * Hibernate's provider of the tenants' connections. If it only selects a pool, that pool is fenced. Any other provider
+ * is a router whose targets nobody can list, and still prepares and releases each connection. Loaded only with
+ * Hibernate and spring-orm. Thread-safe.
  */
 final class HibernateTenants extends AbstractDataSource {
     private static final String SETTING = "hibernate.multi_tenant_connection_provider";
 
+    /** The tenant of the running loan. */
+    private static final ThreadLocal<@Nullable Object> TENANT = new ThreadLocal<>();
+
     private final MultiTenantConnectionProvider<Object> provider;
     private final @Nullable Method selection;
     private final Map<Object, Target> targets = new ConcurrentHashMap<>();
-    private final ThreadLocal<@Nullable Object> tenant = new ThreadLocal<>();
 
     /** The first pool of a tenant, and the object to use in its place. */
     private record Target(Object pool, DataSource fenced) {}
@@ -69,7 +71,7 @@ final class HibernateTenants extends AbstractDataSource {
      * @param fencePool gets a tenant and its pool, and returns the object to use in the place of that pool
      */
     void install(Object factory, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool) {
-        own.lendsAlone(() -> String.valueOf(tenant.get()));
+        own.lendsAlone(() -> String.valueOf(TENANT.get()));
         ProxyFactory proxy = new ProxyFactory(provider);
         proxy.addAdvice((MethodInterceptor) call -> {
             Object wanted = call.getArguments().length == 1 ? call.getArguments()[0] : null;
@@ -90,11 +92,11 @@ final class HibernateTenants extends AbstractDataSource {
                 return first.fenced().getConnection();
             }
         }
-        tenant.set(wanted);
+        TENANT.set(wanted);
         try {
             return own.lend(new Object[0]);
         } finally {
-            tenant.remove();
+            TENANT.remove();
         }
     }
 
@@ -115,7 +117,7 @@ final class HibernateTenants extends AbstractDataSource {
     /** Hibernate releases a tenant's connection through the provider. The guard only closes its own. */
     @Override
     public Connection getConnection() throws SQLException {
-        Object wanted = tenant.get();
+        Object wanted = TENANT.get();
         return wanted != null ? provider.getConnection(wanted) : releasedByClose(provider.getAnyConnection());
     }
 

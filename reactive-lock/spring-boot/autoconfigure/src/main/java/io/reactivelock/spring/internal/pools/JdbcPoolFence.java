@@ -223,8 +223,8 @@ final class JdbcPoolFence extends PoolFence {
     }
 
     /**
-     * JDBC shows the address of a routed connection, so one answer serves all sessions of that database. A borrower without
-     * a lock asks only in auto-commit, because any other connection may be in the transaction of a wrapper.
+     * JDBC shows the address of a routed connection, so one answer serves all sessions of that database. A borrower
+     * without a lock asks only in auto-commit, because any other connection may be in the transaction of a wrapper.
      */
     private GuardAccess ofAddress(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
         if (!isHolder && !pools.isUsed()) {

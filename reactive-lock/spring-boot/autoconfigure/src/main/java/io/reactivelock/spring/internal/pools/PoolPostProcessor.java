@@ -97,8 +97,8 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
     }
 
     /**
-     * Tells whether a proxy with a pool's interfaces may take its place. A look-up by class is in no definition, so only
-     * the primary pool takes that risk, and a property prevents it.
+     * Tells whether a proxy with a pool's interfaces may take its place. A look-up by class is in no definition, so
+     * only the primary pool takes that risk, and a property prevents it.
      */
     private boolean mayLoseClass(Object bean, String name) {
         return isMain(name) && !pools.excludes(name) && !Definitions.needsClass(beans, name, bean.getClass());
@@ -212,8 +212,8 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
     public void relatePools() {}
 
     /**
-     * Creates the pools that only the application's lazy initialisation has put off. Then lists the beans that Spring has
-     * created before this post-processor, and those that it will fence later.
+     * Creates the pools that only the application's lazy initialisation has put off. Then lists the beans that Spring
+     * has created before this post-processor, and those that it will fence later.
      */
     protected final void noteOtherBeans() {
         Stream.of(beans.getBeanNamesForType(type, false, false))

@@ -9,8 +9,8 @@ public enum PoolState {
             "it is read-only, and no fenced pool leads to a database of the same name, so a read under a lock can be"
                     + " outdated; send locked reads to the primary"),
     NO_SCHEMA("its database lacks the guard's schema; run fencing_guard.sql there, because"
-            + " reactive-lock.initialize-schema=always prepares only the @Primary pool, or the targets of Spring's router"
-            + " if that is @Primary"),
+            + " reactive-lock.initialize-schema=always prepares only the @Primary pool, or the targets of"
+            + " Spring's router if that is @Primary"),
     NO_RIGHT("its login may not use the guard; grant it the rights on the guard's table and routines"),
     OTHER_PRODUCT("the guard needs PostgreSQL, MySQL or MariaDB"),
     EXCLUDED("reactive-lock.fencing.exclude names it"),
@@ -19,9 +19,8 @@ public enum PoolState {
             + " the transaction"),
     FINAL_CLASS("no proxy can extend its class; declare and inject the bean with the type DataSource or"
             + " ConnectionFactory"),
-    SHARED(
-            "it lends the connection of a transaction that it commits itself, past the fence; declare the pool below it as"
-                    + " a bean, or use Spring's transactions"),
+    SHARED("it lends the connection of a transaction that it commits itself, past the fence; declare the pool"
+            + " below it as a bean, or use Spring's transactions"),
     REJECTS_SQL(
             "it rejects the guard's SQL, as a parser or an SQL firewall does; give locked code a pool without one, or"
                     + " name this pool in reactive-lock.fencing.exclude to accept unchecked writes"),

@@ -7,9 +7,9 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * Finds out whether an unknown wrapper owns the transaction of the connection that it has lent. A fence above such a wrapper
- * would miss the commit, and would roll the work back at each close. The test sends no SQL, and ends no transaction.
- * Thread-safe.
+ * Finds out whether an unknown wrapper owns the transaction of the connection that it has lent. A fence above such a
+ * wrapper would miss the commit, and would roll the work back at each close. The test sends no SQL, and ends no
+ * transaction. Thread-safe.
  *
  * <pre>
  * the connection                                                      is
