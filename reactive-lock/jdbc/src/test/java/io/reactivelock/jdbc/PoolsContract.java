@@ -3,6 +3,7 @@ package io.reactivelock.jdbc;
 import static io.reactivelock.jdbc.Store.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
@@ -11,6 +12,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.LockBackendContract;
 import io.reactivelock.testservers.TcpProxy;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -19,7 +21,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -147,6 +151,26 @@ abstract class PoolsContract {
             await(() -> pool.lent() == 2);
             backend.close().block(PATIENCE);
             await(pool::hasAllBack);
+        }
+    }
+
+    @Test
+    void followsASourceThatReplacesItsPoolOnlyAfterThatPoolIsClosed() throws SQLException {
+        HikariDataSource first = store.pool();
+        AtomicReference<HikariDataSource> present = new AtomicReference<>(first);
+        Source source = Source.of((DataSource) Proxy.newProxyInstance(
+                getClass().getClassLoader(),
+                new Class<?>[] {DataSource.class},
+                (proxy, method, arguments) -> method.invoke(present.get(), arguments)));
+        source.open().close();
+
+        first.setUsername("expired");
+        present.set(store.pool());
+        assertThatThrownBy(source::open).isInstanceOf(SQLException.class);
+
+        first.close();
+        try (Connection renewed = source.open()) {
+            assertThat(renewed.isValid(0)).isTrue();
         }
     }
 

@@ -92,7 +92,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
      * @return the backend
      */
     public static MySqlLockBackend create(ConnectionFactory pool) {
-        return create(pool, PooledConnections.bare(Objects.requireNonNull(pool, "pool")));
+        return create(pool, PooledConnections.beside(Objects.requireNonNull(pool, "pool")));
     }
 
     /**

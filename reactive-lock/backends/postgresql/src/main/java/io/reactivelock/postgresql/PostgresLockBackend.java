@@ -81,7 +81,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         this.times = times;
         this.channel = "reactive_lock_" + UUID.randomUUID().toString().replace("-", "");
         this.connections = new PostgresConnections(
-                pool, direct == null ? PooledConnections.bare(pool) : direct, times.replyTimeout());
+                pool, direct == null ? PooledConnections.beside(pool) : direct, times.replyTimeout());
         this.signals = new PostgresSignals(connections, channel, direct != null, times.claimTime(), KEEP_ALIVE);
         this.claims = new Claims(connections, times.claimTime());
         this.renewal = new PostgresRenewal(connections, "reactive_lock_renew", "reactive_lock");

@@ -38,7 +38,7 @@ public abstract class BackendConnections {
     protected BackendConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
         this.timeouts = new ReplyTimeouts(replyTimeout);
         this.lender = new ConnectionLender(pool, timeouts, timeouts);
-        this.bypass = new ConnectionLender(PooledConnections.bare(direct), interrupts, timeouts);
+        this.bypass = new ConnectionLender(PooledConnections.beside(direct), interrupts, timeouts);
         this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::interruptInTurn);
     }
 
