@@ -158,8 +158,8 @@ public final class JdbcLockBackend implements LockBackend {
      * Renewals and signals have further connections. With too few, calls wait for each other. With too many, the
      * instances of your application can use up the server's connections.
      *
-     * <p>With HikariCP, the backend opens them beside the pool when it needs them. From any other {@code DataSource}, it
-     * takes them all at its first call and keeps them, so enlarge that pool by this number.
+     * <p>With HikariCP, the backend opens them beside the pool when it needs them. From any other {@code DataSource},
+     * it takes them all at its first call and keeps them, so enlarge that pool by this number.
      *
      * @param value 1 to 64; default 4 with HikariCP, and otherwise 1
      * @return a copy with its own connections; use it instead of this backend

@@ -130,8 +130,8 @@ public final class SqlServerLockBackend implements LockBackend {
     }
 
     /**
-     * One locked row fails the whole statement. Each lease then gets its own, so that it shares no other's fate. Some run
-     * at once, because one of them will wait for that row again. (B8)
+     * One locked row fails the whole statement. Each lease then gets its own, so that it shares no other's fate.
+     * Some run at once, because one of them will wait for that row again. (B8)
      */
     private Flux<RenewalResult> renewBatch(List<Renewal> due) {
         return renewTogether(due)

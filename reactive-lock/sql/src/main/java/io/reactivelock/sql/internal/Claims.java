@@ -117,7 +117,7 @@ public final class Claims {
             return route.compareAndSet(Route.UNDECIDED, wanted) || route.get() == wanted;
         }
 
-        /** A pool that lends no connection fails the attempt. Without the dedicated connection, it may still lend one. */
+        /** A pool without a connection fails the attempt. A missing dedicated connection leaves it to the pool. */
         Mono<List<AttemptResult>> by(Route own, BackendCall<AttemptResult> call) {
             OnRoute ifTaken = new OnRoute(this, own, call);
             Mono<List<AttemptResult>> reply = own == Route.POOL

@@ -23,8 +23,8 @@ final class ConnectionLender extends Lender<BorrowedConnection> {
     }
 
     /**
-     * Lends a connection with one deadline for the wait, and another for the work. Work that misses its deadline loses its
-     * connection, and the call fails with a {@code TimeoutException}.
+     * Lends a connection with one deadline for the wait, and another for the work. Work that misses its deadline loses
+     * its connection, and the call fails with a {@code TimeoutException}.
      *
      * @param interrupt ends the statement of that connection on the server; must not fail
      */

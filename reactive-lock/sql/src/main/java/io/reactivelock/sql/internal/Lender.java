@@ -81,7 +81,7 @@ public class Lender<B extends Borrowed> {
 
     /**
      * @param abort gives the work a deadline of its own, and ends the session of work that misses it. That deadline
-     *     starts with the work. If the wait counted, a long queue would end healthy sessions, and so grow for ever. (G15)
+     *     starts with the work. If the wait counted, a long queue would end healthy sessions, and never shrink. (G15)
      */
     final <T> Mono<T> lend(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort) {
         return Mono.create(sink -> new Loan<>(work, abort, sink).start());

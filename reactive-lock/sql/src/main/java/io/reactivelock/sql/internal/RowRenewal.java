@@ -13,8 +13,8 @@ import reactor.core.publisher.Mono;
  * Renews the leases in one table, so that a row which another session has locked ends no other lease. Thread-safe. (B8)
  *
  * <p>A batch runs on the dedicated connection, and skips locked rows. The row of a contended lock may hardly ever be
- * free, so a skipped lease then waits for its row on a pooled connection. Only one lease waits at a time, because locked
- * rows must not use up the pool. The client repeats the other renewals.
+ * free, so a skipped lease then waits for its row on a pooled connection. Only one lease waits at a time, because
+ * locked rows must not use up the pool. The client repeats the other renewals.
  */
 public abstract class RowRenewal {
     private final AtomicBoolean isWaiting = new AtomicBoolean();
