@@ -7,6 +7,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.spring.internal.pools.PoolState;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
@@ -100,6 +101,23 @@ class ForeignSourcesTest {
 
         assertThat(main.sold("plain", sku)).isEqualTo(2);
         assertThat(Applications.pools(shop.context())).containsEntry("second", PoolState.REJECTS_SQL);
+    }
+
+    @Test
+    void locksBehindAnSqlFirewallStopTheStart() {
+        DataSource walled = before(main.driver(), sql -> {
+            throw unchecked(new SQLException("sql injection violation, variable in condition not allow"));
+        });
+
+        assertThatThrownBy(() -> shop.start(walled, "reactive-lock.initialize-schema=never"))
+                .hasMessageContainingAll("cannot carry the SQL of the locks", "wall filter")
+                .hasMessageNotContaining("network");
+    }
+
+    /** The listener of the proxy declares no exception, but the statement that calls it does. */
+    @SuppressWarnings("unchecked")
+    private static <E extends Exception> RuntimeException unchecked(Exception failure) throws E {
+        throw (E) failure;
     }
 
     private static DataSource before(DataSource pool, Consumer<String> parser) {
