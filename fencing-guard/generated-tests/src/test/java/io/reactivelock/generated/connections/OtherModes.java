@@ -109,7 +109,9 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
     private boolean meetsCheck(int index) {
         int last = Math.min(finding.steps() - 1, size());
         boolean looksBack = index == last || isManual(index);
-        return (index < last && last < size() && call(last).has(Trait.SEVERAL))
+        boolean hasSeveral =
+                last < size() && (call(last).has(Trait.SEVERAL) || call(last).topic() == Topic.PROCEDURES);
+        return (index < last && hasSeveral)
                 || Stream.concat(ofSameSide(index, looksBack ? 0 : index, index), ofSameSide(index, index + 1, last))
                         .anyMatch(call -> !call.has(Trait.BEGINS) && !call.has(Trait.OPENS));
     }
