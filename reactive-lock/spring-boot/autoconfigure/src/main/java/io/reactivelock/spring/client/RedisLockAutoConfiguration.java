@@ -58,6 +58,7 @@ public final class RedisLockAutoConfiguration {
     @Bean
     @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "redis")
     @ConditionalOnMissingBean
+    @SuppressWarnings("DoNotCallSuggester") // only Spring calls it
     LockBackend missingRedisLockBackend() {
         throw new StartupException(
                 "reactive-lock.store is redis, but the application has no Redis connection factory.",
