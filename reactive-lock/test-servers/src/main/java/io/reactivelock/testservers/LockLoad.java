@@ -81,6 +81,10 @@ final class LockLoad implements AutoCloseable {
         calls.add(new Call(now(), Mono.fromFuture(call(WAIT_TIME).toFuture(), true)));
     }
 
+    int arrived() {
+        return calls.size();
+    }
+
     void runFor(Duration time) {
         Mono.delay(time).block(PATIENCE);
     }

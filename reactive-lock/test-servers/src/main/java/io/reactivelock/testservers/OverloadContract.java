@@ -29,8 +29,8 @@ public interface OverloadContract {
 
     /**
      * Returns whether the backend's driver gives up a connection with each request that times out, also if that request
-     * has spent its time in the driver's queue. Each waiting call may then log in once for every five seconds of the
-     * pause. Other backends may log in 50 times in all. Defaults to false.
+     * has spent its time in the driver's queue. Each call until the recovery may then log in once for every five
+     * seconds of the pause. Other backends may log in 50 times in all. Defaults to false.
      */
     default boolean logsInForEachTimeout() {
         return false;
@@ -44,18 +44,19 @@ public interface OverloadContract {
             load.connect();
             proxy().delayReplies(Duration.ofMillis(200));
             double capacity = load.measureCapacity();
-            double rate = 0.7 * capacity;
-            load.start(rate);
+            load.start(0.7 * capacity);
             assertThat(load.awaitSteadyRate(Duration.ofMinutes(2)))
                     .as("a steady rate before the pause")
                     .isPresent();
 
             long before = proxy().accepted();
+            int callsBefore = load.arrived();
             proxy().holdReplies();
             load.runFor(LockLoad.LONGER_THAN_ALL_TIMEOUTS);
             proxy().releaseReplies();
             var recovery = load.awaitSteadyRate(Duration.ofSeconds(30));
             long logins = proxy().accepted() - before;
+            int calls = load.arrived() - callsBefore;
             load.runFor(Duration.ofSeconds(3));
             long laterLogins = proxy().accepted() - before - logins;
             load.stop();
@@ -65,7 +66,7 @@ public interface OverloadContract {
                     .info("Capacity: {} calls a second; recovery: {}; logins: {}", (int) capacity, recovery, logins);
             assertThat(recovery).as("a steady rate after the pause").isPresent();
             long pause = LockLoad.LONGER_THAN_ALL_TIMEOUTS.toSeconds();
-            long most = logsInForEachTimeout() ? Math.round(rate * (double) pause) * (pause / 5 + 1) : 50;
+            long most = logsInForEachTimeout() ? calls * (pause / 5 + 1) : 50;
             assertThat(logins).as("logins from the pause to the recovery").isLessThanOrEqualTo(most);
             assertThat(laterLogins).as("logins after the recovery").isLessThan(10);
         }
