@@ -7,11 +7,12 @@ import static java.util.stream.Collectors.joining;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.postgresql.FenceCall;
-import java.util.LinkedHashMap;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -22,15 +23,23 @@ import java.util.stream.Stream;
  *
  * <p>MySQL cannot replace a trigger. A name therefore contains a hash of the definition, and new triggers are created
  * before old ones are dropped. A replacement with the same definition has a random suffix. Immutable.
+ *
+ * <p>An instance of the release 2026-12-29 restores its triggers at each start, and those know no entries. It keeps a
+ * trigger whose name starts with its own, so the successor of such a trigger inherits that name.
  */
 final class MySqlTriggers {
     /** Replies with the database of the fences. */
     static final String DATABASE = "SELECT CONVERT(COALESCE(DATABASE(), '') USING utf8mb4)";
 
     private static final int MAX_EXPRESSION = 10_000;
+    private static final int LONGEST_NAME = 64;
     private static final String PREFIX = "fencing_guard_enforce_";
 
     private static final String REJECTION = "the table is enforced, and this transaction did not pass the guard; ";
+
+    /** The message in the triggers of the release 2026-12-29, whose names depend on it. */
+    private static final String FORMER_REJECTION =
+            "the table is enforced, and this transaction did not pass the guard for the row";
 
     /** MySQL raises another error for a longer message. A backslash or a wider character depends on the session. */
     private static final Pattern FITS_A_SIGNAL = Pattern.compile("[ -~&&[^\\\\]]{1,128}");
@@ -60,7 +69,25 @@ final class MySqlTriggers {
             Map.of("INSERT", List.of("NEW"), "UPDATE", List.of("OLD", "NEW"), "DELETE", List.of("OLD"));
 
     private final MySqlTable table;
-    private final Map<String, String> wanted = new LinkedHashMap<>();
+    private final List<Trigger> wanted = new ArrayList<>();
+
+    /** @param formerName the name that the release 2026-12-29 gives to its trigger for the same event and expression */
+    private record Trigger(String name, String formerName, String definition) {
+        /** Stands for today's definition after an inherited name, so a changed definition needs another one. */
+        private static final String VERSION = "_2";
+
+        boolean hasName(String existing) {
+            return existing.startsWith(name) || existing.startsWith(formerName + VERSION);
+        }
+
+        boolean isAmong(List<String> existing) {
+            return existing.stream().anyMatch(this::hasName);
+        }
+
+        String nameBeside(List<String> existing) {
+            return existing.stream().anyMatch(each -> each.startsWith(formerName)) ? formerName + VERSION : name;
+        }
+    }
 
     /**
      * @param database the reply of {@link #DATABASE}
@@ -72,15 +99,30 @@ final class MySqlTriggers {
         String fences = table.database().isEmpty() ? "fencing_guard" : quoted(database) + ".fencing_guard";
         List<String> used =
                 columns.stream().filter(column -> mentions(expression, column)).toList();
-        ROWS_OF_EVENT.forEach((event, rows) -> {
-            // AFTER, so that the trigger sees generated values and the changes of other triggers
-            String definition = " AFTER " + event + " ON " + table.sql() + " FOR EACH ROW BEGIN"
-                    + " DECLARE fencing_guard_resource VARBINARY(2048); DECLARE fencing_guard_passed INT DEFAULT 0; "
-                    + rows.stream()
-                            .map(row -> check(expression, row, used, fences))
-                            .collect(joining()) + "END";
-            wanted.put(PREFIX + UUID.nameUUIDFromBytes(definition.getBytes(UTF_8)), definition);
-        });
+        String byCheck = "SELECT COUNT(*) INTO fencing_guard_passed FROM " + fences
+                + " WHERE resource = fencing_guard_resource AND check_id = @fencing_guard_check"
+                + " AND check_session = CONNECTION_ID();";
+        String byEntryOrCheck = "SET fencing_guard_passed = COALESCE(FIND_IN_SET("
+                + "CAST(HEX(fencing_guard_resource) AS BINARY), CAST(@fencing_guard_marks AS BINARY)), 0)"
+                + " * SIGN(COALESCE(LENGTH(fencing_guard_resource), 0));"
+                + " IF fencing_guard_passed = 0 THEN " + byCheck + " END IF;";
+        for (String event : ROWS_OF_EVENT.keySet()) {
+            String definition =
+                    definition(event, row -> check(expression, row, used, byEntryOrCheck, rejection(expression)));
+            String former = definition(event, row -> check(expression, row, used, byCheck, FORMER_REJECTION));
+            wanted.add(new Trigger(nameOf(definition), nameOf(former), definition));
+        }
+    }
+
+    private String definition(String event, UnaryOperator<String> checkOfRow) {
+        // AFTER, so that the trigger sees generated values and the changes of other triggers
+        return " AFTER " + event + " ON " + table.sql() + " FOR EACH ROW BEGIN"
+                + " DECLARE fencing_guard_resource VARBINARY(2048); DECLARE fencing_guard_passed INT DEFAULT 0; "
+                + Objects.requireNonNull(ROWS_OF_EVENT.get(event)).stream().map(checkOfRow).collect(joining()) + "END";
+    }
+
+    private static String nameOf(String definition) {
+        return PREFIX + UUID.nameUUIDFromBytes(definition.getBytes(UTF_8));
     }
 
     /** Validates an expression, and returns a statement that evaluates it. The server does not check a trigger. */
@@ -140,11 +182,11 @@ final class MySqlTriggers {
 
     /** Returns the statements that turn the existing triggers into the wanted ones. */
     List<String> install(List<String> existing) {
-        Stream<String> creations = wanted.entrySet().stream()
-                .filter(trigger -> !isAmong(existing, trigger.getKey()))
-                .map(trigger -> "CREATE TRIGGER " + table.beside(trigger.getKey()) + trigger.getValue());
+        Stream<String> creations = wanted.stream()
+                .filter(trigger -> !trigger.isAmong(existing))
+                .map(trigger -> create(trigger.nameBeside(existing), trigger));
         List<String> outdated = existing.stream()
-                .filter(name -> wanted.keySet().stream().noneMatch(name::startsWith))
+                .filter(name -> wanted.stream().noneMatch(trigger -> trigger.hasName(name)))
                 .toList();
         return Stream.concat(creations, drop(table, outdated).stream()).toList();
     }
@@ -154,20 +196,23 @@ final class MySqlTriggers {
      * triggers that are older than its own, so concurrent replacements never leave the table without any.
      */
     List<String> replace(List<String> existing) {
-        // a name has at most 64 characters
-        String suffix = UUID.randomUUID().toString().substring(0, 6);
-        Stream<String> creations = wanted.entrySet().stream()
-                .map(trigger -> "CREATE TRIGGER " + table.beside(trigger.getKey() + suffix) + trigger.getValue());
+        Stream<String> creations = wanted.stream().map(trigger -> {
+            String name;
+            do {
+                name = (trigger.nameBeside(existing) + UUID.randomUUID()).substring(0, LONGEST_NAME);
+            } while (existing.contains(name));
+            return create(name, trigger);
+        });
         return Stream.concat(creations, drop(table, existing).stream()).toList();
     }
 
-    private static boolean isAmong(List<String> existing, String name) {
-        return existing.stream().anyMatch(each -> each.startsWith(name));
+    private String create(String name, Trigger trigger) {
+        return "CREATE TRIGGER " + table.beside(name) + trigger.definition();
     }
 
     /** Throws unless the table has the wanted triggers. */
     void verify(String what, List<String> existing) {
-        if (!wanted.keySet().stream().allMatch(name -> isAmong(existing, name))) {
+        if (!wanted.stream().allMatch(trigger -> trigger.isAmong(existing))) {
             throw new FencingGuardException(
                     Kind.PERMANENT,
                     what + ": another session has dropped the triggers, or a renamed table still has their names;"
@@ -177,20 +222,15 @@ final class MySqlTriggers {
     }
 
     /** A derived table gives the row's values their column names, so the expression stays unchanged. */
-    private String check(String expression, String row, List<String> columns, String fences) {
+    private String check(String expression, String row, List<String> columns, String test, String message) {
         return "IF @fencing_guard_check IS NOT NULL THEN SELECT " + asText(expression)
                 + " INTO fencing_guard_resource FROM (SELECT 1 AS fencing_guard_row"
                 + columns.stream()
                         .map(column -> ", " + row + "." + quoted(column) + " AS " + quoted(column))
                         .collect(joining())
-                + ") AS " + quoted(table.name()) + "; SET fencing_guard_passed = COALESCE(FIND_IN_SET("
-                + "CAST(HEX(fencing_guard_resource) AS BINARY), CAST(@fencing_guard_marks AS BINARY)), 0)"
-                + " * SIGN(COALESCE(LENGTH(fencing_guard_resource), 0));"
-                + " IF fencing_guard_passed = 0 THEN SELECT COUNT(*) INTO fencing_guard_passed FROM " + fences
-                + " WHERE resource = fencing_guard_resource AND check_id = @fencing_guard_check"
-                + " AND check_session = CONNECTION_ID(); END IF; END IF;"
+                + ") AS " + quoted(table.name()) + "; " + test + " END IF;"
                 + " IF fencing_guard_passed = 0 THEN SIGNAL SQLSTATE 'FG005' SET MYSQL_ERRNO = " + MySqlErrors.UNGUARDED
-                + ", MESSAGE_TEXT = '" + rejection(expression).replace("'", "''") + "'; END IF; ";
+                + ", MESSAGE_TEXT = '" + message.replace("'", "''") + "'; END IF; ";
     }
 
     /**
