@@ -118,7 +118,9 @@ final class MySqlTriggers {
         // AFTER, so that the trigger sees generated values and the changes of other triggers
         return " AFTER " + event + " ON " + table.sql() + " FOR EACH ROW BEGIN"
                 + " DECLARE fencing_guard_resource VARBINARY(2048); DECLARE fencing_guard_passed INT DEFAULT 0; "
-                + Objects.requireNonNull(ROWS_OF_EVENT.get(event)).stream().map(checkOfRow).collect(joining()) + "END";
+                + Objects.requireNonNull(ROWS_OF_EVENT.get(event)).stream()
+                        .map(checkOfRow)
+                        .collect(joining()) + "END";
     }
 
     private static String nameOf(String definition) {
