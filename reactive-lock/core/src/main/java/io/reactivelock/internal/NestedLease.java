@@ -31,7 +31,7 @@ final class NestedLease extends LeaseHandle {
 
     @Override
     public boolean hasAdvanced(Object fence) {
-        return super.hasAdvanced(fence) && !turn.awaitsAdvance(fence);
+        return super.hasAdvanced(fence) && !turn.awaitsAdvance();
     }
 
     @Override

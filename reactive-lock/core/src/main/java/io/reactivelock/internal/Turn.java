@@ -218,8 +218,8 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     }
 
     @Override
-    public boolean awaitsAdvance(Object fence) {
-        return turns.awaitsAdvance(this, fence);
+    public boolean awaitsAdvance() {
+        return turns.awaitsAdvance(this);
     }
 
     @Override

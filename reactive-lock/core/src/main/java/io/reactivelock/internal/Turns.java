@@ -117,7 +117,7 @@ final class Turns {
         }
     }
 
-    /** The request may come from the stream's consumer, which would wait for the stream while that waits for it. (A22) */
+    /** The request may come from the stream's consumer, and then each would wait for the other. (A22) */
     private void placeBehindStream(Turn turn, Turn stream, Level level, List<Runnable> signals) {
         if (stream.isFull) {
             refuse(turn, signals, turn::failBehindStream);
@@ -336,9 +336,8 @@ final class Turns {
         }
     }
 
-    synchronized boolean awaitsAdvance(Turn turn, Object fence) {
-        Object owner = levelOf(turn).unwatched.get(fence);
-        return owner != null && owner != turn.thread;
+    synchronized boolean awaitsAdvance(Turn turn) {
+        return levelOf(turn).unwatched.values().stream().anyMatch(owner -> owner != turn.thread);
     }
 
     synchronized void noteAdvance(Turn turn, Object fence) {

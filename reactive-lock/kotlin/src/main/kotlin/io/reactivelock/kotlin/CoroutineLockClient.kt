@@ -184,7 +184,7 @@ private class CollectedTurn(
         @OptIn(ExperimentalCoroutinesApi::class)
         private fun path(job: Job): Sequence<Job> = generateSequence(job) { it.parent }
 
-        /** Returns the lease that a job re-enters in place of the one in its context, or null if it collects no flow. */
+        /** Returns the lease that a job re-enters in place of that of its context, or null if it collects no flow. */
         fun inPlaceOf(outer: Lease, job: Job): Lease? {
             val running = RUNNING[outer] ?: return null
             val collected = running.lastOrNull { it.isCollector(job) }

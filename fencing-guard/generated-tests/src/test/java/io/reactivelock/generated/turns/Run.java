@@ -22,8 +22,8 @@ import reactor.core.publisher.Sinks;
 /** One run of a program, on a row and a lock of its own. */
 final class Run {
     /**
-     * The longest wait of a late step for the read of a later sale, which a correct client may hold back. A slow machine
-     * only makes the step less late.
+     * The longest wait of a late step for the read of a later sale, which a correct client may hold back. A slow
+     * machine only makes the step less late.
      */
     private static final Duration LATE = Duration.ofMillis(25);
 

@@ -103,15 +103,7 @@ final class Shop implements AutoCloseable {
                         .then(order.at(Step.AFTER_WRITE));
             case CHECK ->
                 Mono.usingWhen(
-                        pool.create(),
-                        connection -> inTransaction(
-                                connection,
-                                read(order, connection)
-                                        .delayUntil(sold -> guard.check(connection, item, lease.token()))
-                                        .flatMap(sold -> write(order, connection, sold))),
-                        connection -> Mono.from(connection.rollbackTransaction())
-                                .onErrorComplete()
-                                .then(Mono.from(connection.close())));
+                        pool.create().map(Begun::new), begun -> checked(order, lease, begun), Begun::rollBackAndClose);
             case FENCED_TRANSACTION ->
                 Mono.usingWhen(
                                 fenced.create(pool.create()),
@@ -123,6 +115,28 @@ final class Shop implements AutoCloseable {
                         .contextWrite(lease::putInto);
             default -> onThread(() -> blocking.withoutInterruptOnLoss().withLease(lease, held -> sell(order, held)));
         };
+    }
+
+    /** The rollback waits for the begin, or a cancel would leave the pool's next borrower an open transaction. */
+    private record Begun(Connection connection, Mono<Void> begin) {
+        Begun(Connection connection) {
+            this(connection, Mono.from(connection.beginTransaction()).cache());
+        }
+
+        Mono<Void> rollBackAndClose() {
+            return begin.then(Mono.defer(() -> Mono.from(connection.rollbackTransaction())))
+                    .onErrorComplete()
+                    .then(Mono.from(connection.close()));
+        }
+    }
+
+    private Mono<Void> checked(Order order, Lease lease, Begun begun) {
+        Connection connection = begun.connection();
+        return begun.begin()
+                .then(read(order, connection))
+                .delayUntil(sold -> guard.check(connection, order.item(), lease.token()))
+                .flatMap(sold -> write(order, connection, sold))
+                .then(Mono.defer(() -> Mono.from(connection.commitTransaction())));
     }
 
     private static Mono<Void> inTransaction(Connection connection, Mono<Void> statements) {

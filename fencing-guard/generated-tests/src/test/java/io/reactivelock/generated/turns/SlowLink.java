@@ -18,7 +18,7 @@ import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** A relay to a database that shows each request to its listeners first. A listener that waits makes the request slow. */
+/** A relay to a database that shows each request to its listeners first. A listener that waits delays the request. */
 final class SlowLink implements AutoCloseable {
     private static final Pattern ADDRESS = Pattern.compile("([\\w.]+):(\\d+)/");
 

@@ -143,7 +143,7 @@ public final class SqlGuard<C> {
     /** Tells whether a re-entry must advance again, to wait for a transaction that an earlier one has checked. */
     public boolean awaitsAdvance(FencingToken token) {
         TurnState turn = KnownTurns.of(token);
-        return turn != null && turn.awaitsAdvance(database);
+        return turn != null && turn.awaitsAdvance();
     }
 
     private boolean isRecorded() {

@@ -4,8 +4,9 @@ import io.reactivelock.FencingToken;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The turn of a re-entry, as guards and adapters see it. All turns of a lease share its token, so the fence in the store
- * cannot tell them apart, and the client takes that job. {@link KnownTurns} finds a turn. Thread-safe. (A19, A20)
+ * The turn of a re-entry, as guards and adapters see it. All turns of a lease share its token, so the fence in the
+ * store cannot tell them apart, and the client takes that job. {@link KnownTurns} finds a turn.
+ * Thread-safe. (A19, A20)
  */
 public interface TurnState {
     /** Returns the token of the outer lease. */
@@ -45,8 +46,11 @@ public interface TurnState {
      */
     void noteUnwatched(Object fence, @Nullable Thread owner);
 
-    /** Tells whether this turn must advance a fence again, because of {@link #noteUnwatched}. */
-    boolean awaitsAdvance(Object fence);
+    /**
+     * Tells whether this turn must advance again, because of {@link #noteUnwatched}. That holds for each guard, because
+     * an adapter can have another key for the same fence.
+     */
+    boolean awaitsAdvance();
 
     void noteAdvance(Object fence);
 

@@ -109,7 +109,7 @@ public final class TurnWork {
                 });
     }
 
-    /** Runs a write to its end even after a cancel, because only the store's reply tells when the next turn may read. */
+    /** Runs a write to its end even after a cancel, because the next turn may read only after the store's reply. */
     public static <T> Mono<T> toItsEnd(List<TurnState> of, Mono<T> write) {
         return Mono.create(sink -> {
             Cancel cancel = new Cancel(Sinks.empty());
