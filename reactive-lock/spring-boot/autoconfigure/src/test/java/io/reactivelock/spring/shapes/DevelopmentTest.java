@@ -13,7 +13,11 @@ import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.DirectFieldAccessor;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanDefinitionHolder;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -76,6 +80,24 @@ class DevelopmentTest {
                             .tryWithLock(LockRequest.of("a"), lease -> Mono.just(1))
                             .block(Site.PATIENCE))
                     .isOne();
+        }
+    }
+
+    @Test
+    void aPoolInARefreshScopeIsJudgedByItsTarget() {
+        try (ConfigurableApplicationContext context = Applications.start(
+                beans -> {
+                    RootBeanDefinition target = new RootBeanDefinition(DataSource.class, DevelopmentTest::h2);
+                    BeanDefinition proxy = ScopedProxyUtils.createScopedProxy(
+                                    new BeanDefinitionHolder(target, "dataSource"), beans, true)
+                            .getBeanDefinition();
+                    ((RootBeanDefinition) proxy).setSynthetic(true); // as Spring Cloud does
+                    beans.registerBeanDefinition("dataSource", proxy);
+                },
+                "reactive-lock.store=memory")) {
+            assertThat(Applications.pools(context))
+                    .containsKey("scopedTarget.dataSource")
+                    .doesNotContainValue(PoolState.TOO_EARLY);
         }
     }
 

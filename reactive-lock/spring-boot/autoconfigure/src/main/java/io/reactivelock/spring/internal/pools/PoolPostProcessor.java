@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.framework.AbstractAdvisingBeanPostProcessor;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -221,6 +222,8 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
                 .forEach(name -> Definitions.created(beans, name, type));
         names().stream()
                 .filter(name -> !processed.contains(name))
+                // The proxy of a refresh scope skips the post-processors, but each of its targets passes them.
+                .filter(name -> !beans.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name)))
                 .forEach(name -> pools.addUnreached(
                         name, beans.containsSingleton(name) ? PoolState.TOO_EARLY : PoolState.UNASKED));
     }
