@@ -112,7 +112,7 @@ final class R2dbcPoolFence extends PoolFence {
     }
 
     private Mono<Connection> used(Mono<Connection> loan, SortedMap<String, FencingToken> tokens) {
-        pools.methods().noteUse(tokens::values);
+        pools.methods().noteUse(() -> tokens.values());
         return loan;
     }
 
