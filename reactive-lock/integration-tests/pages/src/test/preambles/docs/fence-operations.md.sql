@@ -1,6 +1,3 @@
--- a fence that was raised by mistake
-INSERT INTO fencing_guard (resource, token, holder) VALUES ('item:42', 1900000000000000, repeat('0', 32));
-
 -- an enforced row whose lock has had a holder
 CREATE TABLE stock AS SELECT 7 AS sku, 0 AS units;
 SELECT fencing_guard_enforce('stock', $$'item:' || sku$$);
