@@ -34,11 +34,11 @@ final class ClientRuntime {
     ClientRuntime(LockClientOptions options, HolderSource holders, LongUnaryOperator random) {
         this.options = options;
         this.holders = holders;
-        floors = TokenFloors.of(holders.client);
         // The timer gets its own thread, so that no user code can delay a renewal. (G6)
         scheduler = options.scheduler().orElseGet(() -> Schedulers.newSingle("reactive-lock", true));
         ownThreads = options.scheduler().isPresent() ? null : new ElasticThreads(scheduler);
         clock = new LeaseClock(scheduler, options.suspendDetection());
+        floors = TokenFloors.of(holders.client, clock::nanos);
         timers = new TimerQueue(clock, scheduler.createWorker());
         signalThreads = new SignalThreads(ownThreads == null ? scheduler::schedule : ownThreads, clock);
         backOff = new BackOff(options.minBackOff(), options.maxBackOff(), random);

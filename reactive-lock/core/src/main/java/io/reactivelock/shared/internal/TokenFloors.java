@@ -8,7 +8,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  * the same, for a caller that may not come back  all locks get the floor, unless it is huge
  * a second lock is refused by the same fence     all locks get the floor, because only a raise does that
  * a grant is just above a floor                  the floor follows it, because a store can forget an idle lock
- * a grant is far above a floor                   the floor ends, because the store's clock has passed it
+ * a grant is far above its lock's floor          that floor ends
+ * a grant is far above the floor of all locks    that floor ends, if the store's clock has had the time to pass it
  * </pre>
  */
 public final class TokenFloors {
@@ -46,8 +49,15 @@ public final class TokenFloors {
     private static final int MOST_LOCKS = 1_000;
 
     private final long client;
+    private final LongSupplier nanos;
     private final Map<String, Floor> ofLocks = new ConcurrentHashMap<>();
     private volatile @Nullable Floor ofAll;
+
+    /**
+     * The moment at which a store's clock can have passed the floor of all locks. A high token alone does not show
+     * that: in a quorum, each grant of a busy lock skips thousands of tokens.
+     */
+    private volatile long passedAtMicros = Long.MIN_VALUE;
 
     private record Floor(long fence, AtomicLong lastToken) {
         Floor(long fence) {
@@ -64,13 +74,14 @@ public final class TokenFloors {
         }
     }
 
-    private TokenFloors(long client) {
+    private TokenFloors(long client, LongSupplier nanos) {
         this.client = client;
+        this.nanos = nanos;
     }
 
-    /** Creates the floors of the client with this id. */
-    public static TokenFloors of(long client) {
-        TokenFloors floors = new TokenFloors(client);
+    /** Creates the floors of the client with this id and this monotonic clock. */
+    public static TokenFloors of(long client, LongSupplier nanos) {
+        TokenFloors floors = new TokenFloors(client, nanos);
         OF_CLIENTS.add(floors);
         return floors;
     }
@@ -105,6 +116,7 @@ public final class TokenFloors {
                         .anyMatch(other -> other.getValue().fence == fence
                                 && !other.getKey().equals(lock));
         if ((isRaise || (concernsOthers && fence <= HUGE)) && fence > above(ofAll)) {
+            passedAtMicros = Math.max(passedAtMicros, micros() + (fence - token.value()));
             ofAll = new Floor(fence);
         }
         if (lock != null && fence > above(ofLocks.get(lock))) {
@@ -133,9 +145,16 @@ public final class TokenFloors {
         }
         Floor common = ofAll;
         // A token that is lifted above the fence of its own lock says nothing about the store's clock.
-        if (common != null && (own == null || own.fence <= common.fence) && !common.follow(token)) {
+        if (common != null
+                && (own == null || own.fence <= common.fence)
+                && !common.follow(token)
+                && micros() >= passedAtMicros) {
             forget(common);
         }
+    }
+
+    private long micros() {
+        return TimeUnit.NANOSECONDS.toMicros(nanos.getAsLong());
     }
 
     @SuppressWarnings("ReferenceEquality") // a later refusal may have replaced the floor

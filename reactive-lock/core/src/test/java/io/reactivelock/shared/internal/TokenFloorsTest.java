@@ -6,6 +6,8 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.LockRequest;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class TokenFloorsTest {
@@ -14,7 +16,8 @@ class TokenFloorsTest {
     private static final long HUGE = 1L << 60;
 
     private final Holder holder = new Holder(1, ThreadLocalRandom.current().nextLong());
-    private final TokenFloors floors = TokenFloors.of(holder.client());
+    private final AtomicLong nanos = new AtomicLong();
+    private final TokenFloors floors = TokenFloors.of(holder.client(), nanos::get);
 
     private FencingToken token(String lock) {
         return new FencingToken(NOW, holder, lock);
@@ -26,7 +29,7 @@ class TokenFloorsTest {
 
     @Test
     void aRefusalLiftsOnlyItsLockInItsClient() { // D4
-        TokenFloors other = TokenFloors.of(holder.client() ^ 1);
+        TokenFloors other = TokenFloors.of(holder.client() ^ 1, nanos::get);
 
         TokenFloors.refused(token("a"), TOMORROW);
 
@@ -62,6 +65,7 @@ class TokenFloorsTest {
     void aFloorFollowsTheGrantsUntilTheClockHasPassedIt() { // D4, D5
         TokenFloors.refusedAmongOthers(token("a"), TOMORROW);
         TokenFloors.refused(token("stray"), HUGE);
+        nanos.addAndGet(TimeUnit.DAYS.toNanos(1));
 
         floors.granted("b", TOMORROW + 1);
         floors.granted("stray", HUGE + 1);
@@ -70,5 +74,15 @@ class TokenFloorsTest {
         floors.granted("a", TOMORROW + 3_600_000_000L);
         assertThat(floorOf("a")).isZero();
         assertThat(floorOf("b")).isZero();
+    }
+
+    @Test
+    void aLockThatIsFarAheadOfTheClockDoesNotEndTheFloorOfTheOthers() { // D4
+        TokenFloors.refusedAmongOthers(token("a"), TOMORROW);
+        nanos.addAndGet(TimeUnit.HOURS.toNanos(23));
+
+        floors.granted("busy", TOMORROW + 3_600_000_000L);
+
+        assertThat(floorOf("new")).isEqualTo(TOMORROW);
     }
 }
