@@ -84,12 +84,13 @@ class PostgresManualTest {
     }
 
     @Test
-    void aLoweredFenceAcceptsTheTokensOfToday() throws IOException {
+    void aLoweredFenceAcceptsOnlyTheTokensAfterIt() throws IOException {
         advance("item:42", 1L << 61);
 
         owner.run(ManualCommand.POSTGRES_LOWER.text());
 
-        advance("item:42", NOW);
+        assertThatThrownBy(() -> advance("item:42", NOW)).isInstanceOf(StaleTokenException.class);
+        advance("item:42", (System.currentTimeMillis() + 1) * 1000);
     }
 
     @Test
