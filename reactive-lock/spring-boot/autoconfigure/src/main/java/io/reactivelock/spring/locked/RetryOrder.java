@@ -3,9 +3,9 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.spring.Locked;
 import java.lang.reflect.Method;
 import java.util.List;
-import java.util.Objects;
 import java.util.stream.Stream;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.Ordered;
@@ -68,15 +68,24 @@ record RetryOrder(ConfigurableListableBeanFactory beans, int order) implements S
     /** Reads the bean definitions, so that it also finds lazy beans. */
     private List<String> retried(Library library) {
         return Stream.of(beans.getBeanNamesForType(Object.class, true, false))
-                .map(name -> AutoProxyUtils.determineTargetClass(beans, name))
-                .filter(Objects::nonNull)
-                .<Class<?>>map(ClassUtils::getUserClass)
-                .flatMap(type -> LockedAnnotations.methods(type).stream()
-                        .filter(method -> has(method, type, library.annotation()))
-                        .map(method -> ClassUtils.getQualifiedMethodName(method, type)))
+                .flatMap(name -> retried(library, name).stream())
                 .distinct()
                 .sorted()
                 .toList();
+    }
+
+    /** A lazy bean whose classes do not load can never be created, so it has no retries. */
+    private List<String> retried(Library library, String bean) {
+        try {
+            return Stream.ofNullable(AutoProxyUtils.determineTargetClass(beans, bean))
+                    .<Class<?>>map(ClassUtils::getUserClass)
+                    .flatMap(type -> LockedAnnotations.methods(type).stream()
+                            .filter(method -> has(method, type, library.annotation()))
+                            .map(method -> ClassUtils.getQualifiedMethodName(method, type)))
+                    .toList();
+        } catch (BeansException | IllegalStateException | TypeNotPresentException | LinkageError unloadable) {
+            return List.of();
+        }
     }
 
     private static boolean has(Method method, Class<?> type, String annotation) {

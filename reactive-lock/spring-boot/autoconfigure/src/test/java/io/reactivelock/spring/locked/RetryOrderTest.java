@@ -4,11 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.spring.Locked;
+import java.lang.invoke.MethodHandles;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.asm.ClassWriter;
+import org.springframework.asm.Opcodes;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.support.BeanDefinitionBuilder;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
@@ -72,6 +77,27 @@ class RetryOrderTest {
             List<Long> tokens = tokensOfTwoTries(context.getBean(Shop.class));
             assertThat(tokens).containsExactly(tokens.get(0), tokens.get(0));
         });
+    }
+
+    @Test
+    void aLazyBeanThatNeedsAnAbsentLibraryStopsNoStart(CapturedOutput output) throws IllegalAccessException {
+        ClassWriter bytes = new ClassWriter(0);
+        String name = "io/reactivelock/spring/locked/OptionalClient";
+        bytes.visit(Opcodes.V17, Opcodes.ACC_PUBLIC, name, null, "java/lang/Object", null);
+        bytes.visitMethod(Opcodes.ACC_PUBLIC | Opcodes.ACC_NATIVE, "use", "(Labsent/Library;)V", null, null);
+        Class<?> optional = MethodHandles.lookup().defineClass(bytes.toByteArray());
+
+        lazyShop(Ordered.LOWEST_PRECEDENCE - 1)
+                .withInitializer(context -> ((BeanDefinitionRegistry) context)
+                        .registerBeanDefinition(
+                                "optional",
+                                BeanDefinitionBuilder.rootBeanDefinition(optional)
+                                        .setLazyInit(true)
+                                        .getBeanDefinition()))
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    assertThat(output).contains("Shop.sell] run inside the lock");
+                });
     }
 
     @Test
