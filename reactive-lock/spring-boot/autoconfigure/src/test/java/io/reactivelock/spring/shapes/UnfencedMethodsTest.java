@@ -6,8 +6,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.Lease;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.Locked.Fencing;
 import io.reactivelock.spring.internal.pools.PoolReport;
@@ -271,6 +273,26 @@ class UnfencedMethodsTest {
             assertThat(unfenced(context)).containsExactly("Reactive.sell");
 
             sales.sell(sku, sql.sql("SELECT 1").then()).block(Site.PATIENCE);
+            assertThat(unfenced(context)).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("nightly")
+    void aReactiveMethodThatWritesThroughTheGuardIsFenced() {
+        try (ConfigurableApplicationContext context =
+                Applications.start(onR2dbc(Reactive.class), "reactive-lock.store=memory")) {
+            Reactive sales = context.getBean(Reactive.class);
+            R2dbcFencingGuard guard = context.getBean(R2dbcFencingGuard.class);
+            String sku = Site.newSku();
+            sales.sell(sku, Mono.empty()).repeat(MANY_RUNS - 2).blockLast(Site.PATIENCE);
+
+            Mono<Void> write = Mono.deferContextual(held -> {
+                Lease lease = Lease.current(held).orElseThrow();
+                return guard.write(lease.name(), lease.token(), connection -> Mono.<Void>empty());
+            });
+            sales.sell(sku, write).block(Site.PATIENCE);
+
             assertThat(unfenced(context)).isEmpty();
         }
     }

@@ -3,6 +3,7 @@ package io.reactivelock.spring.internal.pools;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.sql.internal.Lender;
@@ -55,6 +56,9 @@ final class R2dbcPoolFence extends PoolFence {
         return Mono.deferContextual(context -> {
             SortedMap<String, FencingToken> tokens = CheckedConnections.fencedTokens(context);
             if (tokens.isEmpty()) {
+                if (Lender.isExempt(context)) { // a guard checks the token of its own write
+                    pools.methods().noteUse(() -> Lease.current(context).map(Lease::token).stream().toList());
+                }
                 return Mono.from(request);
             }
             context.<AtomicBoolean>getOrEmpty(R2dbcPoolFence.class).ifPresent(isServed -> isServed.set(true));
