@@ -3,6 +3,7 @@ package io.reactivelock.spring.internal.pools;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -12,12 +13,16 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
 import org.hibernate.engine.jdbc.connections.spi.MultiTenantConnectionProvider;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopConfigException;
 import org.springframework.aop.framework.ProxyFactory;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.beans.BeanUtils;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
@@ -72,16 +77,44 @@ final class HibernateTenants extends AbstractDataSource {
      */
     void install(Object factory, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool) {
         own.lendsAlone(() -> String.valueOf(TENANT.get()));
+        MethodInterceptor lending = call -> {
+            Object wanted = call.getArguments()[0];
+            return wanted == null ? call.proceed() : lend(wanted, own, fencePool);
+        };
         ProxyFactory proxy = new ProxyFactory(provider);
-        proxy.addAdvice((MethodInterceptor) call -> {
-            Object wanted = call.getArguments().length == 1 ? call.getArguments()[0] : null;
-            return wanted != null && call.getMethod().getName().equals("getConnection")
-                    ? lend(wanted, own, fencePool)
-                    : call.proceed();
+        proxy.addAdvisor(new StaticMethodMatcherPointcutAdvisor(lending) {
+            @Override
+            public boolean matches(Method method, Class<?> target) {
+                return lendsForTenant(AopUtils.getMostSpecificMethod(method, target), target);
+            }
         });
-        ((AbstractEntityManagerFactoryBean) factory)
-                .getJpaPropertyMap()
-                .put(SETTING, proxy.getProxy(provider.getClass().getClassLoader()));
+        ((AbstractEntityManagerFactoryBean) factory).getJpaPropertyMap().put(SETTING, create(proxy));
+    }
+
+    /** Hibernate's default for a read-only session calls the provider's own method, past the proxy. */
+    private static boolean lendsForTenant(Method method, Class<?> target) {
+        Method lending = ClassUtils.getMethod(MultiTenantConnectionProvider.class, "getConnection", Object.class);
+        return method.equals(AopUtils.getMostSpecificMethod(lending, target))
+                || (method.getName().equals("getReadOnlyConnection")
+                        && method.getDeclaringClass() == MultiTenantConnectionProvider.class);
+    }
+
+    /**
+     * Applications take their provider from Hibernate's registry and cast it, so the proxy keeps its class if it can. A
+     * final method would run on the proxy itself, without the provider's fields.
+     */
+    private Object create(ProxyFactory proxy) {
+        Class<?> type = provider.getClass();
+        proxy.setProxyTargetClass(Stream.of(ClassUtils.getUserClass(type).getMethods())
+                .noneMatch(method -> Modifier.isFinal(method.getModifiers())
+                        && !Modifier.isStatic(method.getModifiers())
+                        && method.getDeclaringClass() != Object.class));
+        try {
+            return proxy.getProxy(type.getClassLoader());
+        } catch (AopConfigException cannotExtend) {
+            proxy.setProxyTargetClass(false);
+            return proxy.getProxy(type.getClassLoader());
+        }
     }
 
     private Connection lend(Object wanted, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool)
