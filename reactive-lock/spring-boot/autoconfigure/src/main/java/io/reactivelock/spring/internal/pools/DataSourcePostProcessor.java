@@ -145,10 +145,21 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
         if (isDynamic) {
             // Its targets are often unrelated databases, so the settings for the schema do not apply to them.
             DynamicRouter router = DynamicRouter.of(source);
-            fence.routesAndShares(() -> router.fenceNewTargets(
-                    (key, target) -> fence(target, fence.name() + "[" + key + "]", PoolFence.Role.OTHER, keys)));
+            fence.routesAndShares(() -> router.followTargets(
+                    (key, target) -> fence(target, fence.name() + "[" + key + "]", PoolFence.Role.OTHER, keys),
+                    dropped -> forget(behind(dropped), fence.name())));
         }
         return proxy;
+    }
+
+    /** Forgets a former target of a router, unless it has a name of its own. Its proxy still checks each write. */
+    private void forget(DataSource pool, String router) {
+        JdbcPoolFence fence = known.get(pool);
+        if (fence != null && fence.name().startsWith(router + "[")) {
+            known.remove(pool);
+            pools.remove(fence);
+            forgetProxy(pool);
+        }
     }
 
     private JdbcPoolFence register(DataSource source, String name) {

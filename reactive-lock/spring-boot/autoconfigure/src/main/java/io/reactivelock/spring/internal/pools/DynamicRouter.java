@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.springframework.util.ReflectionUtils;
 
@@ -25,6 +26,8 @@ final class DynamicRouter {
     private final Targets<DataSource> router;
     private final Map<?, ?> targets;
     private volatile Set<Object> fenced = Set.of();
+    private volatile int count;
+    private Set<DataSource> pools = Set.of(); // guarded by this
 
     private DynamicRouter(DataSource source) {
         this.router = new Targets<>(source, DataSource.class);
@@ -60,30 +63,39 @@ final class DynamicRouter {
      * Fences the targets that the router has gained.
      *
      * @param fence gets the key and the pool of a target, and returns the object to use in its place
+     * @param forget gets each such object that the router has dropped, as some applications do after each query
      */
-    void fenceNewTargets(BiFunction<Object, DataSource, DataSource> fence) {
-        if (!fenced.containsAll(targets.values())) {
-            fenceAll(fence);
+    void followTargets(BiFunction<Object, DataSource, DataSource> fence, Consumer<DataSource> forget) {
+        if (targets.size() != count || !fenced.containsAll(targets.values())) {
+            fenceAll(fence, forget);
         }
     }
 
     /** An item keeps its place, because applications cast it, and the router closes the pool that it knows. */
-    private synchronized void fenceAll(BiFunction<Object, DataSource, DataSource> fence) {
+    private synchronized void fenceAll(BiFunction<Object, DataSource, DataSource> fence, Consumer<DataSource> forget) {
         Set<Object> done = Collections.newSetFromMap(new IdentityHashMap<>());
+        Set<DataSource> present = Collections.newSetFromMap(new IdentityHashMap<>());
+        BiFunction<Object, DataSource, DataSource> noting = fence.andThen(pool -> {
+            present.add(pool);
+            return pool;
+        });
         BiFunction<Object, DataSource, DataSource> replacement = (key, target) -> {
             DataSource result = target;
             if (type(target, ITEM).isPresent()) {
-                new Targets<>(target, DataSource.class).replace("dataSource", pool -> fence.apply(key, pool));
+                new Targets<>(target, DataSource.class).replace("dataSource", pool -> noting.apply(key, pool));
             } else {
-                result = fence.apply(key, target);
+                result = noting.apply(key, target);
             }
             done.add(result);
             return result;
         };
+        count = targets.size();
         router.replaceAll(TARGETS, replacement);
         for (Object group : Objects.requireNonNull(router.map(GROUPS)).values()) {
             new Targets<>(group, DataSource.class).replaceAll(TARGETS, replacement);
         }
+        pools.stream().filter(pool -> !present.contains(pool)).forEach(forget);
+        pools = present;
         fenced = done;
     }
 }

@@ -69,6 +69,10 @@ public final class FencedPools implements PoolReport {
         fences.add(fence);
     }
 
+    void remove(PoolFence fence) {
+        fences.remove(fence);
+    }
+
     /** Lists a source of connections that has no fence. */
     void addUnreached(String name, PoolState reason) {
         unreached.put(name, excluded.contains(name) ? PoolState.EXCLUDED : reason);

@@ -146,6 +146,10 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
         });
     }
 
+    protected final void forgetProxy(S source) {
+        replacements.remove(source);
+    }
+
     /** Tells whether a method that unwraps may return the source. It has no argument, or the wanted class. */
     private static boolean fits(Object source, @Nullable Object[] arguments) {
         return arguments.length == 0 || (arguments[0] instanceof Class<?> wanted && wanted.isInstance(source));
