@@ -5,6 +5,8 @@ import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Finds out whether an unknown wrapper owns the transaction of the connection that it has lent. A fence above such a
@@ -21,6 +23,12 @@ import java.sql.SQLException;
  * </pre>
  */
 final class SharedConnections {
+    /**
+     * The addresses whose pools have turned auto-commit off themselves. Their holders need no second loan, for which
+     * they would wait for each other in a busy pool.
+     */
+    private final Set<String> withoutAutoCommit = ConcurrentHashMap.newKeySet();
+
     private volatile boolean isRuledOut;
     private volatile boolean lendsInAutoCommit;
 
@@ -60,10 +68,18 @@ final class SharedConnections {
         }
     }
 
-    private static boolean isLentAgain(Connection connection, ThreadLeases.Call<Connection, SQLException> borrow)
+    private boolean isLentAgain(Connection connection, ThreadLeases.Call<Connection, SQLException> borrow)
             throws SQLException {
+        String address = String.valueOf(connection.getMetaData().getURL());
+        if (withoutAutoCommit.contains(address)) {
+            return false;
+        }
         try (Connection second = borrow.run()) {
-            return JdbcConnections.ofDriver(second) == JdbcConnections.ofDriver(connection);
+            if (JdbcConnections.ofDriver(second) == JdbcConnections.ofDriver(connection)) {
+                return true;
+            }
+            withoutAutoCommit.add(address);
+            return false;
         }
     }
 }
