@@ -9,6 +9,7 @@ import com.baomidou.dynamic.datasource.enums.SeataMode;
 import com.baomidou.dynamic.datasource.tx.LocalTxUtil;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.blocking.internal.WrappedBorrow;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.Locked;
@@ -16,6 +17,7 @@ import io.reactivelock.spring.internal.pools.PoolState;
 import io.reactivelock.spring.shapes.JdbcShop.Router;
 import io.reactivelock.spring.shapes.JdbcShop.Sales;
 import jakarta.persistence.EntityManagerFactory;
+import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -34,12 +36,16 @@ import net.ttddyy.dsproxy.support.ProxyDataSource;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTenantConnectionProviderImpl;
+import org.hibernate.engine.jdbc.connections.spi.MultiTenantConnectionProvider;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.context.support.GenericApplicationContext;
@@ -336,6 +342,68 @@ class JdbcShapesTest {
     @Tag("nightly")
     void isFencedInEachVariant(Shape shape, Variant variant) {
         isFenced(shape, variant);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TENANT_SELECTED_FOR_HIBERNATE", "TENANT_LENT_TO_HIBERNATE"})
+    @Tag("nightly")
+    void hibernatesProviderKeepsItsClassAndFencesEachLoanForATenant(Shape shape) {
+        start(shape, Site.shared("other"));
+        Object provider = shop.context()
+                .getBean(EntityManagerFactory.class)
+                .unwrap(SessionFactoryImplementor.class)
+                .getServiceRegistry()
+                .requireService(MultiTenantConnectionProvider.class);
+        List<Method> loans = Stream.of(MultiTenantConnectionProvider.class.getMethods())
+                .filter(method -> method.getReturnType() == Connection.class && method.getParameterCount() == 1)
+                .toList();
+
+        assertThat(provider).isInstanceOf(Selecting.class);
+        shop.sales()
+                .locked(
+                        Site.newSku(),
+                        () -> assertThat(loans).isNotEmpty().allSatisfy(loan -> {
+                            try (Connection connection = (Connection) loan.invoke(provider, "b")) {
+                                assertThat(WrappedBorrow.isFenced(connection)).isTrue();
+                            }
+                        }));
+    }
+
+    @Test
+    @Tag("nightly")
+    void forgetsThePoolsThatADynamicRouterHasDropped() {
+        startDynamic(Map.of("master", item(main)));
+        DynamicRoutingDataSource router = shop.context().getBean(DynamicRoutingDataSource.class);
+        Runnable sell = () -> shop.sales().locked(Site.newSku(), () -> send.accept("SELECT 1"));
+
+        for (DataSource target : List.of(item(main), shop.pool(main), item(main))) {
+            router.addDataSource("b", target);
+            JdbcShop.asTenant("b", sell);
+            assertThat(Applications.pools(shop.context())).containsOnlyKeys("dataSource[master]", "dataSource[b]");
+        }
+        router.removeDataSource("b");
+        sell.run();
+
+        assertThat(Applications.pools(shop.context())).containsOnlyKeys("dataSource[master]");
+    }
+
+    @Test
+    @Tag("nightly")
+    void aHolderNeedsOneConnectionOfARoutedPoolWithoutAutoCommit() throws SQLException {
+        HikariDataSource manual = shop.pool(Site.shared("other"));
+        manual.setAutoCommit(false);
+        manual.setMaximumPoolSize(2);
+        start(new OwnRouter(shop.pool(main), manual));
+        String sku = Site.newSku();
+        Runnable sell = () -> JdbcShop.asTenant("b", () -> shop.sales().transactional(sku, shop.sale("plain", sku)));
+        sell.run();
+
+        try (Connection ofAnotherRequest = manual.getConnection()) {
+            sell.run();
+            assertThat(ofAnotherRequest.isClosed()).isFalse();
+        }
+
+        assertThat(Site.shared("other").sold("plain", sku)).isEqualTo(2);
     }
 
     /** Behind an unknown router, the guard cannot ask the tenant's database why it has ended a session. */

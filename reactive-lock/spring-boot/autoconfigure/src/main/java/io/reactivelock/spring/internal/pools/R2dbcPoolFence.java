@@ -57,7 +57,9 @@ final class R2dbcPoolFence extends PoolFence {
             SortedMap<String, FencingToken> tokens = CheckedConnections.fencedTokens(context);
             if (tokens.isEmpty()) {
                 if (Lender.isExempt(context)) { // a guard checks the token of its own write
-                    pools.methods().noteUse(() -> Lease.current(context).map(Lease::token).stream().toList());
+                    pools.methods()
+                            .noteUse(() -> Lease.current(context).map(Lease::token).stream()
+                                    .toList());
                 }
                 return Mono.from(request);
             }
