@@ -118,6 +118,14 @@ class BlockingReentryTest {
     }
 
     @Test
+    void aReleasedLeaseOfAWorkerDoesNotStopItsOtherTasks() throws Exception { // A21
+        Runnable unrelated = () ->
+                locks.runWithLock(AGAIN, own -> assertThat(own.isReentry()).isFalse());
+
+        onWorker(locks.withLock(AGAIN, outer -> HeldLock.carrying(() -> help(unrelated))));
+    }
+
+    @Test
     void theOwnCodeOfAWorkerEnters() throws Exception { // A21
         Runnable holder = () -> {
             locks.runWithLock(AGAIN, outer -> {

@@ -7,6 +7,7 @@ import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.FluxSink;
 import reactor.core.publisher.Operators;
+import reactor.core.publisher.SignalType;
 import reactor.util.context.Context;
 
 /**
@@ -42,6 +43,9 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
     @Override
     protected void hookOnSubscribe(Subscription subscription) {
         turn.readAhead = this::readAhead;
+        if (isDisposed()) {
+            hookFinally(SignalType.CANCEL); // another thread has cancelled just now
+        }
         sink.onRequest(this::demand);
     }
 
@@ -59,7 +63,9 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
     @Override
     protected void hookOnNext(T value) {
         turn.noteEmission();
+        turn.emitter = Thread.currentThread();
         sink.next(value);
+        turn.emitter = null;
         if (++received - demanded.get() > Turn.MOST_READ_AHEAD && !turn.isFull) {
             turn.turns.overflow(turn);
         }
@@ -73,5 +79,11 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
     @Override
     protected void hookOnError(Throwable error) {
         sink.error(error);
+    }
+
+    /** The turn outlasts its stream, and must not keep the consumer and its outer lease reachable. (C9) */
+    @Override
+    protected void hookFinally(SignalType end) {
+        turn.readAhead = () -> {};
     }
 }

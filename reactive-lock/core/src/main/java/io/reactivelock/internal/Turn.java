@@ -40,10 +40,11 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
 
     volatile boolean hasEnded;
     volatile long lastCommitBefore;
+    volatile boolean followsWrite;
     volatile boolean isFull;
 
-    /** Whether this waiter has arrived behind a stream that had emitted. */
-    boolean mayConsume;
+    /** Whether this waiter has arrived from within an emission of the stream before it. */
+    boolean isConsumer;
 
     // Set once, by the turn's own work
     volatile boolean isCancelled;
@@ -54,6 +55,9 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
 
     /** Lets the stream of this turn go on without demand. */
     volatile Runnable readAhead = () -> {};
+
+    /** The thread that passes an element of this turn's stream to its consumer right now. */
+    volatile @Nullable Thread emitter;
 
     private final MonoAcquire source;
     private final ClientRuntime runtime;
@@ -195,6 +199,11 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     @Override
     public void noteCommit() {
         turns.noteCommit();
+    }
+
+    @Override
+    public boolean followsWrite() {
+        return followsWrite;
     }
 
     @Override

@@ -13,6 +13,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
  * The re-entries into one lease. Parallel branches share its token, so no fence can separate them: they take turns. A
@@ -41,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * work would otherwise become a deep stack.
  */
 final class Turns {
+    private static final Logger LOG = Loggers.getLogger("io.reactivelock.LockClient");
+
     /** The owner of a write that holds back the turns of all threads. */
     private static final Object NO_THREAD = new Object();
 
@@ -50,6 +54,7 @@ final class Turns {
     private final Level top = new Level();
     private final Map<Object, Throwable> unknownOutcomes = new HashMap<>();
     private long lastCommit;
+    private boolean hasWrites;
     private boolean hasEnded;
     private @Nullable LeaseLoss loss;
 
@@ -119,11 +124,11 @@ final class Turns {
 
     /** The request may come from the stream's consumer, and then each would wait for the other. (A22) */
     private void placeBehindStream(Turn turn, Turn stream, Level level, List<Runnable> signals) {
-        if (stream.isFull) {
+        turn.isConsumer = stream.emitter == Thread.currentThread();
+        if (stream.isFull && turn.isConsumer) {
             refuse(turn, signals, turn::failBehindStream);
             return;
         }
-        turn.mayConsume = true;
         level.servesConsumer |= turn.isSingleTry();
         level.waiting.add(turn);
         signals.add(stream.readAhead);
@@ -134,6 +139,7 @@ final class Turns {
             level.running = turn;
             level.latest = turn;
             turn.lastCommitBefore = lastCommit;
+            turn.followsWrite = hasWrites;
             signals.add(turn::deliver);
             return;
         }
@@ -249,17 +255,24 @@ final class Turns {
                 grant.name(), grant.token(), LeaseLoss.Reason.EXPIRED, Duration.ZERO, new TurnLossCause(advice, cause));
     }
 
-    /** Fails the requests that may consume a stream, because it cannot read further ahead. */
+    /** Fails the consumer of a stream that cannot read further ahead. Other waiters may be parallel branches. */
     void overflow(Turn stream) {
         List<Runnable> signals = new ArrayList<>();
         synchronized (this) {
             stream.isFull = true;
             Level level = levelOf(stream);
             for (Turn waiter : List.copyOf(level.waiting)) {
-                if (waiter.mayConsume && level.running == stream) {
+                if (waiter.isConsumer && level.running == stream) {
                     level.waiting.remove(waiter);
                     refuse(waiter, signals, waiter::failBehindStream);
                 }
+            }
+            if (!level.waiting.isEmpty()) {
+                signals.add(() -> LOG.warn(
+                        "Lock '{}' is held by a stream of this holder that is far ahead of its consumer. If the waiting"
+                                + " request comes from that consumer, it will time out; {}",
+                        grant.name(),
+                        Turn.COLLECT_FIRST));
             }
         }
         run(signals);
@@ -297,6 +310,7 @@ final class Turns {
         if (refusal(turn) != null) {
             return null;
         }
+        hasWrites = true;
         Object owner = Objects.requireNonNullElse(thread, NO_THREAD);
         List<Level> levels = path(turn).stream().map(this::levelOf).toList();
         levels.forEach(level -> level.unsettled.merge(owner, 1, Integer::sum));

@@ -1,8 +1,10 @@
 package io.reactivelock.testkit;
 
+import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeoutPreemptively;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
@@ -11,6 +13,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -228,6 +231,40 @@ class ReentryTest {
         assertThatThrownBy(() -> booked.getNow(null))
                 .hasCauseInstanceOf(IllegalStateException.class)
                 .hasMessageContaining("collect the stream");
+    }
+
+    @Test
+    void aParallelBranchWaitsForALongStream() { // A22
+        Lease outer = outer();
+        CompletableFuture<@Nullable Long> export = start(locks.withLockMany(AGAIN, stream -> Flux.range(0, 100_100))
+                .concatMap(line -> line == 0 ? Mono.delay(ofSeconds(1), time) : Mono.just(0L), 0)
+                .count()
+                .contextWrite(outer::putInto));
+        CompletableFuture<@Nullable Lease> branch = enter(outer);
+        assertThat(branch).isNotDone();
+
+        time.advanceTimeBy(ofSeconds(1));
+
+        assertThat(now(export)).isEqualTo(100_100);
+        assertThat(now(branch).isReentry()).isTrue();
+    }
+
+    @Test
+    void anEndedStreamDoesNotKeepTheOuterLeaseReachable() { // C9
+        WeakReference<Lease> forgotten = afterAStream();
+
+        assertTimeoutPreemptively(ofMinutes(2), () -> {
+            while (forgotten.get() != null && !Thread.currentThread().isInterrupted()) {
+                System.gc();
+            }
+        });
+    }
+
+    private WeakReference<Lease> afterAStream() {
+        Lease outer = outer();
+        Flux<Integer> lines = locks.withLockMany(AGAIN, stream -> Flux.just(1));
+        assertThat(now(start(lines.count().contextWrite(outer::putInto)))).isOne();
+        return new WeakReference<>(outer);
     }
 
     @Test

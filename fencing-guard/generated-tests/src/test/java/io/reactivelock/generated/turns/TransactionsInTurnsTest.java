@@ -9,6 +9,9 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.generated.Pair;
 import io.reactivelock.generated.Patience;
 import io.reactivelock.generated.Server;
@@ -28,6 +31,7 @@ import java.io.UncheckedIOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -200,6 +204,51 @@ class TransactionsInTurnsTest {
 
             assertThat(new Run(shop, "checked", List.of(sale, next)).faults(true))
                     .isEmpty();
+        }
+
+        /** Returns a turn that checks and adds in a transaction of a bare connection. */
+        private Mono<Void> checkAndAdd(FencingGuard guard, io.r2dbc.spi.Connection connection) {
+            return guard.withLock(
+                    shop.locks,
+                    request,
+                    turn -> shop.guard.check(connection, item, turn.token()).then(send(connection, add())));
+        }
+
+        private Mono<Void> inOwnTransaction(Function<io.r2dbc.spi.Connection, Mono<Void>> work) {
+            return Mono.usingWhen(
+                    shop.pool.create(),
+                    connection -> Mono.from(connection.beginTransaction(IsolationLevel.REPEATABLE_READ))
+                            .then(work.apply(connection))
+                            .then(Mono.defer(() -> Mono.from(connection.commitTransaction()))),
+                    connection -> Mono.from(connection.rollbackTransaction()).then(Mono.from(connection.close())));
+        }
+
+        @Test
+        void aCheckRefusesAnOldSnapshot() {
+            Mono<Void> sale = inOwnTransaction(connection -> checkAndAdd(shop.guard, connection));
+            Mono<Void> outdated = inOwnTransaction(
+                    connection -> send(connection, read()).then(sale).then(checkAndAdd(shop.guard, connection)));
+
+            Patience.await("the sales", shop.guard.withLock(shop.locks, request, outer -> sale.then(sale)));
+
+            assertThatThrownBy(() ->
+                            Patience.await("the sales", shop.guard.withLock(shop.locks, request, outer -> outdated)))
+                    .isInstanceOfSatisfying(
+                            FencingGuardException.class,
+                            refusal -> assertThat(refusal.isTransient()).isTrue());
+            assertThat(shop.database.execute(read())).containsExactly("3");
+        }
+
+        @Test
+        void theWaitForAnOpenCheckedTransactionNamesTheRemedy() { // A17
+            FencingGuard impatient =
+                    R2dbcFencingGuard.create(shop.pool, Patience.OPTIONS.lockTimeout(Duration.ofSeconds(1)));
+            Mono<Void> both = inOwnTransaction(
+                    connection -> checkAndAdd(shop.guard, connection).then(checkAndAdd(impatient, connection)));
+
+            assertThatThrownBy(
+                            () -> Patience.await("the sales", shop.guard.withLock(shop.locks, request, outer -> both)))
+                    .hasMessageContaining("check it under the outer lease");
         }
 
         @Test

@@ -118,10 +118,24 @@ public final class SqlGuard<C> {
         Fences.Call<Void> call = fences.advance(resource, token);
         Mono<Void> sent = advanced(outside(resource, token, call.what(), call.result()), resource, token);
         TurnState turn = KnownTurns.of(token);
-        Mono<Void> advance = turn == null ? sent : sent.doOnSuccess(done -> turn.noteAdvance(database));
+        Mono<Void> advance = turn == null
+                ? sent
+                : sent.doOnSuccess(done -> turn.noteAdvance(database))
+                        .onErrorMap(FencingGuardException.class, e -> awaitsAdvance(token) ? behindCheck(e) : e);
         return isRecorded()
                 ? keptWithLeases(List.of(token), advance.doOnSuccess(done -> fenced(resource, token)))
                 : advance;
+    }
+
+    /** No retry helps if the transaction that the advance waits for is the caller's own. */
+    private static FencingGuardException behindCheck(FencingGuardException failure) {
+        return failure.kind() != FencingGuardException.Kind.TRANSIENT
+                ? failure
+                : new FencingGuardException(
+                        failure.kind(),
+                        failure.getMessage() + "; an earlier re-entry has checked a transaction that may still be open:"
+                                + " if it spans several re-entries, check it under the outer lease instead",
+                        failure);
     }
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {

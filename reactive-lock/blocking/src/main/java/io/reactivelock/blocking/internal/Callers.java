@@ -108,6 +108,10 @@ public final class Callers {
             return false;
         }
         Lease innermost = ThreadLeases.named(name).orElseThrow();
+        TurnState turn = KnownTurns.of(innermost.token());
+        if (turn == null ? !innermost.isValid() : !turn.isLockHeld()) {
+            return false; // a carried task has outlasted the lock, which nobody can re-enter now
+        }
         return own(task).stream().noneMatch(bound -> bound.lease().equals(innermost));
     }
 

@@ -31,6 +31,9 @@ public interface TurnState {
     /** Notes a commit, before the end of its {@link #hold}. */
     void noteCommit();
 
+    /** Tells whether an earlier turn has had a {@link #hold}, and so may have committed where no guard sees it. */
+    boolean followsWrite();
+
     /** Tells whether an earlier turn has committed after a {@link KnownTurns#moment}. */
     boolean followsCommitAfter(long moment);
 

@@ -18,6 +18,8 @@ import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.PostgresFence;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnState;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
@@ -181,7 +183,13 @@ final class MySqlFences implements Fences {
     @Override
     public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
         String what = MySqlFenceSql.what("check of", resource, token);
-        return Mono.deferContextual(context -> sendCheck(callers, resource, token, context))
+        return Mono.deferContextual(context -> {
+                    Mono<Reply> check = Mono.defer(() -> sendCheck(callers, resource, token, context));
+                    // All turns have one token, so it cannot show that a snapshot lacks an earlier turn's commit. (A20)
+                    return KnownTurns.of(token, context).stream().anyMatch(TurnState::followsWrite)
+                            ? callers.send("SET @fencing_guard_turn = 1").then(check)
+                            : check;
+                })
                 .onErrorMap(e -> errors.ofCaller(what, errors.ofFence(what, resource, token, e)))
                 .then();
     }
