@@ -1,4 +1,5 @@
 import io.reactivelock.*;
+import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.vertx.VertxLockClient;
 import io.vertx.core.Future;
@@ -9,10 +10,13 @@ import reactor.core.publisher.Mono;
 
 abstract class Preamble {
     LockClient locks;
+    LockClient oldLocks;
     Lock oldLock;
     Vertx vertx;
 
     abstract Mono<Void> pay();
+
+    abstract void ship();
 
     abstract Future<Void> charge(FencingToken token);
 }

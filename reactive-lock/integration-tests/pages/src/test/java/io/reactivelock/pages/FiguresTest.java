@@ -32,6 +32,14 @@ class FiguresTest {
     }
 
     @Test
+    void repeatsTheRatesOfTheStarterForJdbc() {
+        String rows = "JPA, with the locks in the same PostgreSQL";
+
+        assertReadmeSays("by default, where JPA reaches %s, and %s with that delay"
+                .formatted(range("sale", rows), range("sale-delayed", rows)));
+    }
+
+    @Test
     void repeatsTheRateOfAHotLock() {
         BigDecimal ratio =
                 figures("redis", "hot key.*100 waiters in one client").get(0);

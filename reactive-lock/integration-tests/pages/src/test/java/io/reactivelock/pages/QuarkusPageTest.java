@@ -24,11 +24,7 @@ class QuarkusPageTest {
     @Test
     @DisplayName("shows the code, the settings and the dependencies of the application that is tested")
     void showsTheApplication() throws IOException {
-        List<String> lines = Files.readAllLines(Pages.ROOT.resolve(PAGE));
-        int end = lines.indexOf("## Plain Mutiny");
-        List<Snippet> snippets = Pages.ofMarkdown(PAGE, lines).stream()
-                .filter(snippet -> snippet.line() < end)
-                .toList();
+        List<Snippet> snippets = Pages.ofMarkdown(PAGE, Files.readAllLines(Pages.ROOT.resolve(PAGE)));
         String files = files();
         String pom = bare(Files.readString(APPLICATION.resolve("pom.xml")));
 

@@ -136,7 +136,7 @@ class RefusalsTest {
                 .isExactlyInstanceOf(DuplicateKeyException.class);
     }
 
-    /** The example of docs/spring-fencing.md. */
+    /** The example of docs/spring-r2dbc.md. */
     @Test
     void aCheckJoinsTheTransactionThatSpringManages() {
         String sku = shop.stocked(5);
@@ -165,7 +165,7 @@ class RefusalsTest {
         }
     }
 
-    /** The leak that docs/spring-fencing.md warns of. */
+    /** The leak that docs/spring-r2dbc.md warns of. */
     @Test
     void aConnectionTakenByHandIsNotReturnedToThePool() {
         String sku = shop.stocked(5);
