@@ -129,12 +129,16 @@ final class Pages {
         return files(ROOT, folder -> folder.endsWith(TESTS));
     }
 
-    /** Returns the file names of all tests. */
-    static Set<String> testFiles() throws IOException {
+    /** Returns all files of the tests. */
+    static List<Path> tests() throws IOException {
         return files(ROOT, folder -> false).stream()
                 .filter(file -> ROOT.relativize(file).toString().contains(TESTS.toString()))
-                .map(file -> String.valueOf(file.getFileName()))
-                .collect(Collectors.toSet());
+                .toList();
+    }
+
+    /** Returns the file names of all tests. */
+    static Set<String> testFiles() throws IOException {
+        return tests().stream().map(file -> String.valueOf(file.getFileName())).collect(Collectors.toSet());
     }
 
     private static boolean hasNoPages(Path folder) {

@@ -38,7 +38,9 @@ class SnippetsTest {
     @DisplayName("each block names a known language")
     void eachBlockNamesAKnownLanguage() {
         assertThat(byLanguage.keySet()).isSubsetOf(LANGUAGES);
-        assertThat(of("java")).extracting(Snippet::page).contains("README.md", "docs/mutiny.md", "docs/quarkus.md", "docs/vertx.md");
+        assertThat(of("java"))
+                .extracting(Snippet::page)
+                .contains("README.md", "docs/mutiny.md", "docs/quarkus.md", "docs/vertx.md");
         assertThat(of("java")).hasSizeGreaterThan(45);
         assertThat(byLanguage.keySet()).contains("kotlin", "sql", "xml", "sh");
     }
