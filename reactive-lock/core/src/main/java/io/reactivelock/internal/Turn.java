@@ -46,6 +46,9 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     /** Whether this waiter has arrived from within an emission of the stream before it. */
     boolean isConsumer;
 
+    /** Whether this turn, or one inside it, has advanced or checked a fence. */
+    boolean hasMetFence;
+
     // Set once, by the turn's own work
     volatile boolean isCancelled;
     volatile boolean isKept;

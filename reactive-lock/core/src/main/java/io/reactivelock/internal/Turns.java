@@ -344,6 +344,7 @@ final class Turns {
     /** A kept turn ends after its transaction, and an advance inside it would wait for that same transaction. */
     synchronized void noteUnwatched(Turn turn, Object fence, @Nullable Thread thread) {
         for (Turn each : path(turn)) {
+            each.hasMetFence = true;
             if (each.parent == null || !each.parent.isKept) {
                 levelOf(each).unwatched.put(fence, Objects.requireNonNullElse(thread, NO_THREAD));
             }
@@ -351,13 +352,25 @@ final class Turns {
     }
 
     synchronized boolean awaitsAdvance(Turn turn) {
-        return levelOf(turn).unwatched.values().stream().anyMatch(owner -> owner != turn.thread);
+        return beforeFence(turn).stream()
+                .flatMap(each -> levelOf(each).unwatched.values().stream())
+                .anyMatch(owner -> owner != turn.thread);
     }
 
     synchronized void noteAdvance(Turn turn, Object fence) {
-        Level level = levelOf(turn);
-        if (level.running == turn) {
-            level.unwatched.remove(fence);
+        for (Turn each : beforeFence(turn)) {
+            Level level = levelOf(each);
+            each.hasMetFence = true;
+            if (level.running == each) {
+                level.unwatched.remove(fence);
+            }
         }
+    }
+
+    /** Returns a turn, and the turns around it that have no guard, and so have not waited for earlier checks. */
+    private List<Turn> beforeFence(Turn turn) {
+        return path(turn).stream()
+                .filter(each -> each == turn || !each.hasMetFence)
+                .toList();
     }
 }

@@ -47,6 +47,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -239,12 +240,16 @@ class TransactionsInTurnsTest {
             assertThat(shop.database.execute(read())).containsExactly("3");
         }
 
-        @Test
-        void theWaitForAnOpenCheckedTransactionNamesTheRemedy() { // A17
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void theWaitForAnOpenCheckedTransactionNamesTheRemedy(boolean hasPlainTurnBetween) { // A17
             FencingGuard impatient =
                     R2dbcFencingGuard.create(shop.pool, Patience.OPTIONS.lockTimeout(Duration.ofSeconds(1)));
-            Mono<Void> both = inOwnTransaction(
-                    connection -> checkAndAdd(shop.guard, connection).then(checkAndAdd(impatient, connection)));
+            Mono<Void> both = inOwnTransaction(connection -> checkAndAdd(shop.guard, connection)
+                    .then(
+                            hasPlainTurnBetween
+                                    ? shop.locks.withLock(request, plain -> checkAndAdd(impatient, connection))
+                                    : checkAndAdd(impatient, connection)));
 
             assertThatThrownBy(
                             () -> Patience.await("the sales", shop.guard.withLock(shop.locks, request, outer -> both)))
