@@ -3,6 +3,7 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.*;
 import io.reactivelock.spring.idempotency.Idempotent;
 import io.reactivelock.spring.test.AutoConfigureReactiveLock;
+import java.util.List;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.data.r2dbc.test.autoconfigure.DataR2dbcTest;
 import org.springframework.context.annotation.Bean;
@@ -41,6 +42,8 @@ interface Orders {
 
 interface Stocks {
     Mono<Integer> take(String sku, int n);
+
+    Mono<Void> takeAll(List<String> skus);
 }
 
 record Payment(long cents) {}

@@ -95,7 +95,9 @@ public @interface Locked {
      *
      * <pre>{@code
      * @Locked(name = "item:#{#skus}", each = true)
-     * public void sell(List<String> skus) { ... }
+     * public Mono<Void> sell(List<String> skus) {
+     *     return stock.takeAll(skus);
+     * }
      * }</pre>
      *
      * <p>A call with {@code pear} and {@code apple} takes {@code item:apple} and then {@code item:pear}, as if the
