@@ -212,6 +212,7 @@ class HouseRulesTest {
                 in("io.reactivelock.fencing"),
                 "io.reactivelock",
                 "io.reactivelock.fencing",
+                "io.reactivelock.fencing.internal.turns",
                 "reactor..",
                 "org.reactivestreams..");
         needsOnly(
@@ -288,7 +289,7 @@ class HouseRulesTest {
                     .check(each);
             noClasses()
                     .that()
-                    .haveNameNotMatching(".*\\.TcpPipe.*") // delays bytes
+                    .haveNameNotMatching(".*\\.(TcpPipe|LockLoad).*") // these delay bytes, and pace calls
                     .should()
                     .callMethod(System.class, "nanoTime")
                     .check(each);
