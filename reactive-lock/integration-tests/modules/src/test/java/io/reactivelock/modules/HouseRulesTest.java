@@ -301,7 +301,7 @@ class HouseRulesTest {
                 frameworks);
         needsNone(servers.that(notNamed(".*(Extension|Contract)")), frameworks);
         needsNone(
-                servers.that(notNamed(".*Contract([$].*)?")),
+                servers.that(notNamed(".*(Contract|LockLoad)([$].*)?")),
                 "io.reactivelock",
                 "io.reactivelock.spi..",
                 "io.reactivelock.redis..",
@@ -327,6 +327,7 @@ class HouseRulesTest {
                 own,
                 "io.reactivelock",
                 "io.reactivelock.fencing",
+                "io.reactivelock.fencing.internal.turns",
                 "io.reactivelock.fencing.postgresql",
                 "io.reactivelock.sql.internal..",
                 "reactor..",
