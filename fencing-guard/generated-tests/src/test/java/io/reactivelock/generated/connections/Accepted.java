@@ -110,7 +110,7 @@ enum Accepted {
     DIAGNOSTICS(
             Effect.OTHER_ANSWER,
             "On MySQL and MariaDB, `SHOW WARNINGS` is empty after a write in auto-commit. `ROW_COUNT()` and"
-                    + " `FOUND_ROWS()` can be refused there.",
+                    + " `FOUND_ROWS()` can be refused there. The same holds for the first statement after a deadlock.",
             "The check before the commit replaces them. The statement's own count and `getWarnings()` remain."),
     AUTO_COMMIT_AFTER_BEGIN(
             Effect.OTHER_MODE,

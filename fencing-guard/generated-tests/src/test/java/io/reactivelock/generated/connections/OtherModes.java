@@ -29,6 +29,9 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         if (meetsOtherMode(index)) {
             return Optional.of(call(index).accepted());
         }
+        if (asksForCountsAfterDeadlock(index)) {
+            return Optional.of(Accepted.DIAGNOSTICS);
+        }
         if (setsModeAfterFailure(index)) {
             return Optional.of(Accepted.EARLY_BEGIN);
         }
@@ -52,10 +55,18 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         return ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.OPENS));
     }
 
+    private boolean asksForCountsAfterDeadlock(int index) {
+        return differsItself(index)
+                && outcomes.get(index).isRefusal("has replaced ROW_COUNT()")
+                && sameSide(index, 0, index).mapToObj(outcomes::get).anyMatch(Outcome::isDeadlock);
+    }
+
     /** The guard's step has begun a transaction for the failed statement, where the bare driver may have begun none. */
     private boolean setsModeAfterFailure(int index) {
         Topic topic = call(index).topic();
-        boolean lacksSavepoint = topic == Topic.SAVEPOINTS && !call(index).has(Trait.OPENS) && !followsBegin(index);
+        boolean hasBegun = sameSide(index, 0, index)
+                .anyMatch(earlier -> call(earlier).has(Trait.OPENS) && failure(earlier) == null);
+        boolean lacksSavepoint = topic == Topic.SAVEPOINTS && !call(index).has(Trait.OPENS) && !hasBegun;
         return (topic == Topic.MODES || topic == Topic.ISOLATION || lacksSavepoint)
                 && failsItself(index)
                 && sameSide(index, 0, index)

@@ -54,9 +54,11 @@ record Outcome(List<String> values, List<String> warnings, Throwable failure) {
     boolean isDeadlockWithoutCounts() {
         boolean hasCounts = failure instanceof BatchUpdateException batch
                 && Arrays.stream(batch.getUpdateCounts()).anyMatch(count -> count != Statement.EXECUTE_FAILED);
-        return error().endsWith(DEADLOCK)
-                && !hasCounts
-                && values.stream().noneMatch(value -> value.startsWith("count"));
+        return isDeadlock() && !hasCounts && values.stream().noneMatch(value -> value.startsWith("count"));
+    }
+
+    boolean isDeadlock() {
+        return error().endsWith(DEADLOCK);
     }
 
     boolean meetsFailedTransaction() {
