@@ -23,6 +23,7 @@ import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -38,6 +39,8 @@ import reactor.core.publisher.Mono;
 /** Tests network faults on a client behind a proxy. */
 @Tag("nightly")
 class HazelcastFaultTest implements KilledClientContract {
+    private static final Predicate<String> TWO_HOLDERS = violation -> violation.startsWith("two holders");
+
     private static HazelcastCluster cluster;
     private static HazelcastLockBackend direct;
     private static HazelcastLockBackend backend;
@@ -90,16 +93,17 @@ class HazelcastFaultTest implements KilledClientContract {
     @Test
     @DisplayName("B1, control: two clients hold a lock if a record is replaced without a comparison")
     void grantsTwiceWithoutTheComparison() {
-        List<String> violations;
-        do {
+        // On a busy machine, many storms show only a token that has not risen.
+        List<String> violations = List.of();
+        for (int round = 0; round < 100 && violations.stream().noneMatch(TWO_HOLDERS); round++) {
             LockStorm storm = new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(100));
             storm.run(
                     () -> new RecordLockBackend(new OverwritingStore(), Consistency.LINEARIZABLE),
                     Duration.ofSeconds(1),
                     random -> LockStorm.pause(Duration.ofMillis(500), random));
             violations = storm.violations();
-        } while (violations.isEmpty());
-        assertThat(violations).anyMatch(violation -> violation.startsWith("two holders"));
+        }
+        assertThat(violations).anyMatch(TWO_HOLDERS);
     }
 
     @ParameterizedTest
