@@ -11,6 +11,7 @@ import japicmp.model.JApiChangeStatus;
 import japicmp.model.JApiClass;
 import japicmp.model.JApiCompatibility;
 import japicmp.model.JApiCompatibilityChangeType;
+import japicmp.model.JApiMethod;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.stream.Stream;
 import javassist.CtClass;
 import javassist.Modifier;
 import javassist.NotFoundException;
+import javassist.bytecode.AnnotationDefaultAttribute;
 
 /** Lists the changes since a release that break a user's sources or classes, as japicmp finds them. */
 final class ApiBreaks {
@@ -64,9 +66,17 @@ final class ApiBreaks {
                         type.getInterfaces().stream().flatMap(it -> breaks(name, it)),
                         type.getFields().stream().flatMap(it -> breaks(name + "#" + it.getName(), it)),
                         type.getConstructors().stream().flatMap(it -> of(name, it)),
-                        type.getMethods().stream().flatMap(it -> of(name, it)),
+                        type.getMethods().stream()
+                                .filter(it -> !isNewOptionalAttribute(it))
+                                .flatMap(it -> of(name, it)),
                         type.getMethods().stream().flatMap(it -> breaks(signature(name, it), it.getReturnType())))
                 .flatMap(lines -> lines);
+    }
+
+    /** An attribute of an annotation counts as abstract, but one with a default breaks no use of that annotation. */
+    private static boolean isNewOptionalAttribute(JApiMethod method) {
+        return method.getChangeStatus() == JApiChangeStatus.NEW
+                && method.getNewMethod().orElseThrow().getAttribute(AnnotationDefaultAttribute.tag) != null;
     }
 
     private static Stream<String> of(String type, JApiBehavior member) {
