@@ -39,8 +39,6 @@ import reactor.core.publisher.Mono;
 /** Tests network faults on a client behind a proxy. */
 @Tag("nightly")
 class HazelcastFaultTest implements KilledClientContract {
-    private static final Predicate<String> TWO_HOLDERS = violation -> violation.startsWith("two holders");
-
     private static HazelcastCluster cluster;
     private static HazelcastLockBackend direct;
     private static HazelcastLockBackend backend;
@@ -94,8 +92,9 @@ class HazelcastFaultTest implements KilledClientContract {
     @DisplayName("B1, control: two clients hold a lock if a record is replaced without a comparison")
     void grantsTwiceWithoutTheComparison() {
         // On a busy machine, many storms show only a token that has not risen.
+        Predicate<String> twoHolders = violation -> violation.startsWith("two holders");
         List<String> violations = List.of();
-        for (int round = 0; round < 100 && violations.stream().noneMatch(TWO_HOLDERS); round++) {
+        for (int round = 0; round < 100 && violations.stream().noneMatch(twoHolders); round++) {
             LockStorm storm = new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(100));
             storm.run(
                     () -> new RecordLockBackend(new OverwritingStore(), Consistency.LINEARIZABLE),
@@ -103,7 +102,7 @@ class HazelcastFaultTest implements KilledClientContract {
                     random -> LockStorm.pause(Duration.ofMillis(500), random));
             violations = storm.violations();
         }
-        assertThat(violations).anyMatch(TWO_HOLDERS);
+        assertThat(violations).anyMatch(twoHolders);
     }
 
     @ParameterizedTest
