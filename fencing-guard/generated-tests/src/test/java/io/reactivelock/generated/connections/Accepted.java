@@ -124,7 +124,8 @@ enum Accepted {
     AUTO_COMMIT_AS_TEXT(
             Effect.OTHER_MODE,
             "On MySQL and MariaDB, `SET autocommit` also changes the driver's own mode. If a procedure turns"
-                    + " auto-commit off and leaves no transaction open, the session returns to auto-commit.",
+                    + " auto-commit off, the session returns to auto-commit as soon as no transaction is open. Later"
+                    + " statements are then stored, where the bare session would wait for a commit.",
             "The guard must know whether the next statement commits by itself."),
     EARLY_BEGIN(
             Effect.OTHER_MODE,

@@ -29,6 +29,9 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         if (meetsOtherMode(index)) {
             return Optional.of(call(index).accepted());
         }
+        if (leavesAutoCommitOff(index)) {
+            return Optional.of(Accepted.AUTO_COMMIT_AS_TEXT);
+        }
         if (asksForCountsAfterDeadlock(index)) {
             return Optional.of(Accepted.DIAGNOSTICS);
         }
@@ -40,10 +43,16 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
 
     /** Tells whether the bare driver drops a commit or a rollback, which the guard carries out as the program asks. */
     boolean isDroppedByBareDriver(int index) {
-        return call(index).accepted() == Accepted.AUTO_COMMIT_AFTER_BEGIN
-                && call(index).topic() == Topic.TRANSACTIONS
-                && failure(index) == null
-                && isSkippedByDriver(index);
+        return leavesAutoCommitOff(index)
+                || (call(index).accepted() == Accepted.AUTO_COMMIT_AFTER_BEGIN
+                        && call(index).topic() == Topic.TRANSACTIONS
+                        && failure(index) == null
+                        && isSkippedByDriver(index));
+    }
+
+    /** The procedure fails inside a transaction before it restores the mode, so the bare session stays manual. */
+    private boolean leavesAutoCommitOff(int index) {
+        return call(index).name().contains("switches_mode") && failure(index) != null && followsBegin(index);
     }
 
     private boolean getsHiddenTransaction(int index) {
