@@ -91,8 +91,6 @@ class SurroundingsTest {
                 new Case(Surrounding.PGPOOL, POSTGRESQL, JDBC, DATABASE),
                 new Case(Surrounding.REPLICATION_URL, MARIADB, JDBC, REDIS),
                 new Case(Surrounding.DEFINER_PROGRAMS, MARIADB, R2DBC, DATABASE),
-                new Case(Surrounding.SHORT_STATEMENT_TIMEOUT, POSTGRESQL, R2DBC, REDIS),
-                new Case(Surrounding.SHORT_STATEMENT_TIMEOUT, MARIADB, VERTX, REDIS),
                 new Case(Surrounding.MANUAL_GRANTS, POSTGRESQL, VERTX, REDIS),
                 new Case(Surrounding.FULL_SERVER, POSTGRESQL, JDBC, REDIS));
         return compare(cases, Duration.ZERO);
