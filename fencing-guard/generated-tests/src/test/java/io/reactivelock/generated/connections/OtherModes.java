@@ -32,6 +32,9 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
         if (leavesAutoCommitOff(index)) {
             return Optional.of(Accepted.AUTO_COMMIT_AS_TEXT);
         }
+        if (lacksSavepointAfterRollback(index)) {
+            return Optional.of(Accepted.AUTO_COMMIT_AFTER_BEGIN);
+        }
         if (asksForCountsAfterDeadlock(index)) {
             return Optional.of(Accepted.DIAGNOSTICS);
         }
@@ -62,6 +65,16 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
 
     private boolean followsBegin(int index) {
         return ofSameSide(index, 0, index).anyMatch(call -> call.has(Trait.OPENS));
+    }
+
+    /** A text's savepoint begins no transaction on the bare session, so that driver ignores the end that follows. */
+    private boolean lacksSavepointAfterRollback(int index) {
+        return call(index).topic() == Topic.SAVEPOINTS
+                && failsItself(index)
+                && isManual(index)
+                && ofSameSide(index, 0, index)
+                        .dropWhile(call -> !call.name().contains("SAVEPOINT"))
+                        .anyMatch(call -> call.topic() == Topic.TRANSACTIONS);
     }
 
     private boolean asksForCountsAfterDeadlock(int index) {
