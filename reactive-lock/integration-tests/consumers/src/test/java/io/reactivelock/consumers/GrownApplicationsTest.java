@@ -105,7 +105,8 @@ class GrownApplicationsTest {
 
         List<Path> sources() {
             String shapes = isJdbc
-                    ? "JdbcShop JdbcShapesTest JdbcTransactionsTest SessionsTest RollbackTest DevelopmentTest"
+                    ? "JdbcShop SharingSource JdbcShapesTest JdbcTransactionsTest SessionsTest RollbackTest"
+                            + " DevelopmentTest"
                     : "R2dbcShop R2dbcShapesTest R2dbcTransactionsTest";
             String own = isJdbc ? "JdbcSlicesTest" + (isBoot3() ? "" : " BatchTest") : "R2dbcSlicesTest";
             return Stream.concat(files(SHAPES, "Site Applications " + shapes), files(OWN, "Tests " + own))
