@@ -80,6 +80,7 @@ class GrownApplicationsTest {
                 added.addAll(List.of(
                         "net.ttddyy:datasource-proxy:1.11.0",
                         "com.baomidou:dynamic-datasource-spring:4.5.0",
+                        "org.mariadb.jdbc:mariadb-java-client",
                         "org.mybatis:mybatis:3.5.19",
                         "org.mybatis:mybatis-spring:" + (isBoot3() ? "3.0.5" : "4.0.0")));
             } else {
