@@ -139,7 +139,7 @@ public class CoroutineLockClient(private val locks: LockClient) {
 
 /**
  * The turn of a flow that has re-entered a lock, while it is collected. The collector has the outer lease in its
- * context, and would wait for the flow that waits for it. Its job shows who it is. (A22)
+ * context, and would wait for the flow that waits for it. The job of a request identifies the collector. (A22)
  *
  * @param caller the job that has called `collect`
  * @param scope the job in which the flow and its collector run

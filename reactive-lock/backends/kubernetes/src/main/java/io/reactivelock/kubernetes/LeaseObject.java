@@ -167,8 +167,8 @@ record LeaseObject(JsonObject json, Instant date) {
     }
 
     /**
-     * The server dates the last write of each program, in whole seconds. Those dates are absent for a Lease that was
-     * created bare, or whose managedFields were cleared.
+     * The server dates the last write of each program, in whole seconds. A Lease has no such date if it was created
+     * bare, or if its managedFields were cleared.
      */
     private Optional<Instant> lastDatedWrite() {
         return metadata().getArray("managedFields", new JsonArray()).stream()

@@ -38,7 +38,7 @@ public final class Callers {
     /**
      * A task with the leases of its submitter.
      *
-     * @param own those of the leases whose holder the submitter was
+     * @param own the leases that the submitter itself held
      * @param turns the turns that it enters in place of some outer leases
      */
     private record Task(Runnable underLeases, List<BoundLease> own, Map<Lease, Lease> turns) implements Runnable {

@@ -35,7 +35,7 @@ public final class ThreadLeases {
     // Guarded by this
     private final LeaseList leases = new LeaseList();
 
-    /** Those of the leases that have had a loss. */
+    /** The leases of this thread that are lost. */
     private final LeaseList lost = new LeaseList();
 
     private int shields;

@@ -40,7 +40,7 @@ public final class PropertyRule {
         return broken;
     }
 
-    /** Sets the wait time of a property or an annotation. Whoever writes zero means a single try. */
+    /** Sets the wait time of a property or an annotation. A user who writes zero means a single try. */
     public static LockRequest waitTime(LockRequest request, Duration waitTime) {
         if (waitTime.isZero()) {
             throw new IllegalArgumentException(
