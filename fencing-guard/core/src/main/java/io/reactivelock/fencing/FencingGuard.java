@@ -63,13 +63,13 @@ public interface FencingGuard {
         if (tokens.isEmpty()) {
             throw new IllegalArgumentException("tokens must not be empty");
         }
-        List<Mono<Void>> advances = new TreeMap<>(tokens)
-                .entrySet().stream()
-                        .map(resource -> advance(resource.getKey(), resource.getValue())
-                                .doOnError(
-                                        StaleTokenException.class,
-                                        stale -> TokenFloors.refusedAmongOthers(resource.getValue(), stale.highest())))
-                        .toList();
+        Map<String, FencingToken> sorted = new TreeMap<>(tokens);
+        List<Mono<Void>> advances = sorted.entrySet().stream()
+                .map(resource -> advance(resource.getKey(), resource.getValue())
+                        .doOnError(
+                                StaleTokenException.class,
+                                stale -> TokenFloors.refused(sorted, resource.getKey(), stale.highest())))
+                .toList();
         return Flux.concat(advances).then();
     }
 

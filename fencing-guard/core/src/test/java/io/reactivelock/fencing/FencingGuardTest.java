@@ -8,6 +8,8 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -85,6 +87,29 @@ class FencingGuardTest {
                 .verify(PATIENCE);
         assertThat(guard.advances).hasValue(2);
         assertThat(guard.highest).isEqualTo(Long.MAX_VALUE / 2 + 1);
+    }
+
+    @Test
+    void refusedMapRaisesOtherLocksOnlyIfItHasSeveralTokens() { // D4
+        guard.highest = 1L << 52;
+        FencingToken first = tokenOf("a");
+        FencingToken second = tokenOf("b");
+
+        StepVerifier.create(guard.advance(Map.of("a", first)))
+                .expectError(StaleTokenException.class)
+                .verify(PATIENCE);
+        assertThat(tokenOf("a").value()).isGreaterThan(guard.highest);
+        assertThat(tokenOf("c").value()).isLessThan(guard.highest);
+
+        StepVerifier.create(guard.advance(Map.of("a", first, "b", second)))
+                .expectError(StaleTokenException.class)
+                .verify(PATIENCE);
+        assertThat(tokenOf("d").value()).isGreaterThan(guard.highest);
+    }
+
+    private FencingToken tokenOf(String lock) {
+        return Objects.requireNonNull(locks.withLock(LockRequest.of(lock), lease -> Mono.just(lease.token()))
+                .block(PATIENCE));
     }
 
     @Test

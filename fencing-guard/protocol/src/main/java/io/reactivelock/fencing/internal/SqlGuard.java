@@ -143,14 +143,8 @@ public final class SqlGuard<C> {
         Mono<Void> advance = observed(
                 NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
         Map<String, FencingToken> presented = Map.copyOf(tokens);
-        advance = advance.doOnError(StaleTokenException.class, stale -> {
-            FencingToken token = presented.get(stale.resource());
-            if (token != null && presented.size() > 1) {
-                TokenFloors.refusedAmongOthers(token, stale.highest());
-            } else if (token != null) {
-                TokenFloors.refused(token, stale.highest());
-            }
-        });
+        advance = advance.doOnError(
+                StaleTokenException.class, stale -> TokenFloors.refused(presented, stale.resource(), stale.highest()));
         return isRecorded() ? keptWithLeases(List.copyOf(tokens.values()), advance) : advance;
     }
 

@@ -96,6 +96,14 @@ public final class TokenFloors {
         report(token, fence, true);
     }
 
+    /** Reports the refused resource of an advance, which may have had several. */
+    public static void refused(Map<String, FencingToken> presented, String resource, long fence) {
+        FencingToken token = presented.get(resource);
+        if (token != null) {
+            report(token, fence, presented.size() > 1 || token.lock() == null);
+        }
+    }
+
     private static void report(FencingToken token, long fence, boolean concernsOthers) {
         if (fence <= token.value() || fence > HIGHEST) {
             return;

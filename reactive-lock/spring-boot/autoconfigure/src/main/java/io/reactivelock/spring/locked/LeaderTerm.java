@@ -41,7 +41,10 @@ record LeaderTerm(Lease lease, Mono<Void> fenced) {
                             beans.getBeanProvider(FencingGuard.class).stream().toList());
         }
 
-        /** A rejected advance means that the lock store has lost its tokens, so the next term asks for a higher one. */
+        /**
+         * Ends a term whose advance is rejected, and asks for a higher token. The client does the latter by itself only
+         * for the guards of this library, and a bean can be an application's own guard.
+         */
         static Flux<LeaderTerm> campaign(LeaderElection election, LockRequest request, Flux<FencingGuard> guards) {
             Sinks.Empty<Void> rejection = Sinks.empty();
             return election.campaign(request)
