@@ -6,7 +6,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLoss.Reason;
 import io.reactivelock.LockRequest;
-import io.reactivelock.shared.internal.GrantedTokens;
+import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.RenewalResult;
 import java.lang.ref.WeakReference;
@@ -108,7 +108,7 @@ final class NamedLease implements Lease {
         maxHoldNanos = request.maxHold().isPresent() ? request.maxHold().get().toNanos() : Step.NEVER;
         advancedFence = grant.advancedFence();
         token = new FencingToken(grant.takeToken(), advancedFence == null ? waiter.holder() : grant.holder, name());
-        GrantedTokens.note(token);
+        KnownTokens.noteGrant(token);
         confirmed = grant.sent();
         validUntil = endOfValidity();
         if (outlastsClosing()) {

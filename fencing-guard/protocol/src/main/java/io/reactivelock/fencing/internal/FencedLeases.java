@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.shared.internal.GrantedTokens;
+import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
 import io.reactivelock.sql.internal.Lender;
@@ -32,7 +32,7 @@ public final class FencedLeases<C> {
 
     /** Starts to record advances. Until something checks these leases, an advance need not pay for a record. */
     public void use() {
-        GrantedTokens.use();
+        KnownTokens.noteGrants();
         isUsed = true;
     }
 

@@ -3,72 +3,33 @@ package io.reactivelock.shared.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
-import java.lang.ref.Reference;
-import java.lang.ref.ReferenceQueue;
-import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import reactor.util.context.ContextView;
 
 /**
  * Finds the turn to which a call belongs. A late write often has nothing but its token, so each turn has an equal token
- * with a {@link Holder} object of its own, which also survives {@code forAnyResource()}. A lease without a re-entry
- * has no entry here. Thread-safe.
+ * with a {@link Holder} object of its own, which also survives {@code forAnyResource()}. {@link KnownTokens} leads
+ * from that object to the turn. Thread-safe.
  */
 public final class KnownTurns {
-    private static final Map<Key, TurnState> TURNS = new ConcurrentHashMap<>();
-    private static final ReferenceQueue<Holder> COLLECTED = new ReferenceQueue<>();
     private static final AtomicLong COMMITS = new AtomicLong();
 
     private KnownTurns() {}
 
-    /** Compares holders by identity. */
-    private static final class Key extends WeakReference<Holder> {
-        private final int hash;
-
-        Key(Holder holder, @Nullable ReferenceQueue<Holder> queue) {
-            super(holder, queue);
-            hash = System.identityHashCode(holder);
-        }
-
-        @Override
-        public boolean equals(@Nullable Object other) {
-            Holder own = get();
-            return this == other || (own != null && other instanceof Key key && key.refersTo(own));
-        }
-
-        @Override
-        public int hashCode() {
-            return hash;
-        }
-    }
-
     /** Returns the token of a new turn. The turn must not keep it reachable. */
     public static FencingToken newToken(TurnState turn) {
-        forgetCollected();
         FencingToken outer = turn.token();
         Holder own = new Holder(outer.holder().high(), outer.holder().low());
-        TURNS.put(new Key(own, COLLECTED), turn);
+        KnownTokens.addTurn(own, turn);
         return new FencingToken(outer.value(), own, outer.lock());
-    }
-
-    private static void forgetCollected() {
-        for (Reference<?> gone = COLLECTED.poll(); gone instanceof Key key; gone = COLLECTED.poll()) {
-            TURNS.remove(key);
-        }
     }
 
     /** Returns the turn whose lease has handed out a token, or null. */
     public static @Nullable TurnState of(FencingToken token) {
-        if (TURNS.isEmpty()) {
-            return null;
-        }
-        forgetCollected();
-        return TURNS.get(new Key(token.holder(), null));
+        return KnownTokens.turnOf(token.holder());
     }
 
     /** Returns the innermost turn of each lock in a Context. */

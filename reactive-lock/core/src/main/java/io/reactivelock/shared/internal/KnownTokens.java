@@ -1,0 +1,207 @@
+package io.reactivelock.shared.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * All that this process knows about a token. A guard's call often has nothing but the token, which is a record and
+ * cannot refer to its lease, so one weak table leads from tokens to their state. Thread-safe; a look-up takes no lock.
+ * (A19, E23)
+ *
+ * <pre>
+ * the entry of  is found by                                        has                  ends with
+ * ------------  -------------------------------------------------  -------------------  ---------------------------
+ * a lease       each equal token, as after a trip through JSON     the facts of guards  the lease's token object
+ * a turn        its own Holder object, also in forAnyResource()    the turn             that Holder object
+ * </pre>
+ *
+ * <p>The writes under a fenced lease would go unchecked without its facts, so they must not end with a copy of its
+ * token.
+ */
+public final class KnownTokens {
+    private static final Map<Key, Entry> TABLE = new ConcurrentHashMap<>();
+    private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
+
+    /** The number of entries of turns. A process without re-entries skips the look-up. */
+    private static final AtomicInteger TURNS = new AtomicInteger();
+
+    private static volatile boolean notesGrants;
+
+    private KnownTokens() {}
+
+    /** Compares tokens by value, and holders by identity. */
+    private abstract static class Key {
+        private final int hash;
+
+        Key(Object subject) {
+            hash = subject instanceof Holder ? System.identityHashCode(subject) : subject.hashCode();
+        }
+
+        abstract @Nullable Object subject();
+
+        @Override
+        public final boolean equals(@Nullable Object other) {
+            return this == other || (other instanceof Key key && matches(subject(), key.subject()));
+        }
+
+        private static boolean matches(@Nullable Object one, @Nullable Object other) {
+            return one instanceof FencingToken token ? token.equals(other) : one != null && one == other;
+        }
+
+        @Override
+        public final int hashCode() {
+            return hash;
+        }
+    }
+
+    private static final class Search extends Key {
+        private final Object subject;
+
+        Search(Object subject) {
+            super(subject);
+            this.subject = subject;
+        }
+
+        @Override
+        Object subject() {
+            return subject;
+        }
+    }
+
+    /** Its monitor guards the changes of its fields. */
+    private static final class Entry extends Key {
+        final @Nullable TurnState turn;
+
+        /** Whether the subject is known to last as long as the lease. */
+        final boolean isGranted;
+
+        volatile Anchor anchor;
+        volatile List<Object> facts = List.of();
+
+        Entry(Object subject, @Nullable TurnState turn, boolean isGranted) {
+            super(subject);
+            this.turn = turn;
+            this.isGranted = isGranted;
+            this.anchor = new Anchor(subject, this);
+        }
+
+        @Override
+        @Nullable
+        Object subject() {
+            Object subject = anchor.get();
+            return subject != null ? subject : anchor.get(); // the entry may have moved meanwhile
+        }
+
+        /** Returns false if the former subject was collected, because another entry may have replaced this one. */
+        synchronized boolean moveTo(FencingToken own) {
+            Object former = anchor.get();
+            if (former != null && !anchor.refersTo(own)) {
+                anchor = new Anchor(own, this);
+            }
+            Reference.reachabilityFence(former);
+            return former != null;
+        }
+
+        synchronized void add(Object fact) {
+            if (!facts.contains(fact)) {
+                List<Object> more = new ArrayList<>(facts);
+                more.add(fact);
+                facts = List.copyOf(more);
+            }
+        }
+    }
+
+    private static final class Anchor extends WeakReference<Object> {
+        final Entry entry;
+
+        Anchor(Object subject, Entry entry) {
+            super(subject, COLLECTED);
+            this.entry = entry;
+        }
+    }
+
+    private static @Nullable Entry find(Object subject) {
+        forgetCollected();
+        return TABLE.get(new Search(subject));
+    }
+
+    /** Returns the argument, or the earlier entry of the same subject. */
+    private static Entry insert(Entry entry) {
+        forgetCollected();
+        return Objects.requireNonNullElse(TABLE.putIfAbsent(entry, entry), entry);
+    }
+
+    private static void forgetCollected() {
+        for (Reference<?> gone = COLLECTED.poll(); gone instanceof Anchor anchor; gone = COLLECTED.poll()) {
+            Entry entry = anchor.entry;
+            if (entry.subject() == null && TABLE.remove(entry) != null && entry.turn != null) {
+                TURNS.decrementAndGet();
+            }
+        }
+    }
+
+    /** Starts to note the tokens of new leases. A process without a fenced pool does not pay for them. */
+    public static void noteGrants() {
+        notesGrants = true;
+    }
+
+    /** Notes the token object of a new lease. */
+    public static void noteGrant(FencingToken token) {
+        if (notesGrants) {
+            insert(new Entry(token, null, true));
+        }
+    }
+
+    /**
+     * Lets the facts of a token last as long as a lease's token object. {@link #noteGrant} sees neither the leases of a
+     * user's own client, nor those that are older than the first fenced pool.
+     */
+    public static void keepWith(FencingToken ofLease) {
+        Entry entry = entryOf(ofLease);
+        while (!entry.isGranted && !entry.moveTo(outermost(ofLease))) {
+            entry = entryOf(ofLease);
+        }
+    }
+
+    /** Returns the facts about a token, in the order of their arrival. */
+    public static List<Object> factsOf(FencingToken token) {
+        Entry entry = find(token);
+        return entry == null ? List.of() : entry.facts;
+    }
+
+    /** Adds a fact, unless the token has an equal one. The fact must not keep the token reachable. */
+    public static void addFact(FencingToken token, Object fact) {
+        entryOf(token).add(fact);
+    }
+
+    private static Entry entryOf(FencingToken token) {
+        Entry known = find(token);
+        return known != null ? known : insert(new Entry(outermost(token), null, false));
+    }
+
+    /** The token object of a re-entry ends before its outer lease. */
+    private static FencingToken outermost(FencingToken token) {
+        TurnState turn = turnOf(token.holder());
+        return turn != null && turn.token().equals(token) ? turn.token() : token;
+    }
+
+    static void addTurn(Holder own, TurnState turn) {
+        TURNS.incrementAndGet();
+        insert(new Entry(own, turn, true));
+    }
+
+    static @Nullable TurnState turnOf(Holder holder) {
+        Entry entry = TURNS.get() == 0 ? null : find(holder);
+        return entry == null ? null : entry.turn;
+    }
+}
