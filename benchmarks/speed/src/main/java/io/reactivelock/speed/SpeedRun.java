@@ -19,6 +19,7 @@ import io.reactivelock.speed.hotkey.HotKeyQuestion;
 import io.reactivelock.speed.mysql.MySqlQuestion;
 import io.reactivelock.speed.permits.PermitsQuestion;
 import io.reactivelock.speed.renewal.RenewalQuestion;
+import io.reactivelock.speed.sale.RivalsQuestion;
 import io.reactivelock.speed.sale.SaleCountsQuestion;
 import io.reactivelock.speed.sale.SaleQuestion;
 import io.reactivelock.speed.spring.SpringQuestion;
@@ -74,6 +75,8 @@ final class SpeedRun implements Callable<Integer> {
             SaleCountsQuestion.mySql(),
             SaleQuestion.mariaDb(),
             SaleCountsQuestion.mariaDb(),
+            RivalsQuestion.postgres(),
+            RivalsQuestion.mariaDb(),
             new FreeCycleQuestion(),
             new HotKeyQuestion(),
             new HandOffQuestion(),

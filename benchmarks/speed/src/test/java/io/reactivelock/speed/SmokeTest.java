@@ -114,6 +114,20 @@ class SmokeTest {
         assertMeasuresItsKeys("free-cycle");
     }
 
+    @Test
+    void measuresTheKeysOfTheRivalsOnPostgres() {
+        assertMeasuresItsKeys("rivals");
+
+        assertThat(results.resolve("Rivals-PostgreSQL.json")).content().contains("STARTER", "SHEDLOCK", "NO_LOCK");
+    }
+
+    @Test
+    void measuresTheKeysOfTheRivalsOnMariaDb() {
+        MySqlFlavour.MARIADB.missingExecutable().ifPresent(Assumptions::abort);
+
+        assertMeasuresItsKeys("rivals-mariadb");
+    }
+
     /** The waiters have their own test, because their question always takes minutes. */
     @ParameterizedTest
     @ValueSource(

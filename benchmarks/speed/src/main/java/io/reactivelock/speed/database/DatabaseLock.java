@@ -4,6 +4,7 @@ import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.postgresql.PostgresLockBackend;
+import io.reactivelock.speed.subject.JdbcRivals;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.ReactiveLock;
 import io.reactivelock.speed.subject.ShedLock;
@@ -44,7 +45,8 @@ public enum DatabaseLock {
         @Override
         public MeasuredLock open(String url) {
             ConnectionPool pool = pool(url);
-            BareStatements.update(pool, JdbcLocks.SHEDLOCK, it -> it).block();
+            JdbcRivals.POSTGRES_TABLES.forEach(
+                    table -> BareStatements.update(pool, table, it -> it).block());
             return new ShedLock(
                     new R2dbcLockProvider(pool),
                     Subject.LEASE_TIME,

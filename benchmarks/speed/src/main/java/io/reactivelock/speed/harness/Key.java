@@ -45,6 +45,34 @@ public enum Key {
             "Sale with JPA and locks in PostgreSQL: allocated bytes relative to Redisson", Goal.STATED, 0),
     SALE_MYSQL_ROUND_TRIPS("Sale with Reactor: round trips to MySQL", Goal.STATED, 0),
     SALE_MARIADB_ROUND_TRIPS("Sale with Reactor: round trips to MariaDB", Goal.STATED, 0),
+    RIVALS_POSTGRESQL_STARTER_LONE(
+            "The starter's default on PostgreSQL, 1 in flight: sales relative to Spring Integration", Goal.AT_LEAST, 1),
+    RIVALS_POSTGRESQL_STARTER_ITEMS(
+            "The starter's default on PostgreSQL, 16 items: sales relative to Spring Integration", Goal.AT_LEAST, 1),
+    RIVALS_POSTGRESQL_STARTER_HOT(
+            "The starter's default on PostgreSQL, 16 on one item: sales relative to Spring Integration",
+            Goal.AT_LEAST,
+            1),
+    RIVALS_POSTGRESQL_JDBC_LONE(
+            "Locks in Redis, fence in PostgreSQL, 1 in flight: sales relative to a fence by hand", Goal.AT_LEAST, 0.9),
+    RIVALS_POSTGRESQL_JDBC_ITEMS(
+            "Locks in Redis, fence in PostgreSQL, 16 items: sales relative to a fence by hand", Goal.AT_LEAST, 0.9),
+    RIVALS_POSTGRESQL_JDBC_HOT(
+            "Locks in Redis, fence in PostgreSQL, 16 on one item: sales relative to a fence by hand",
+            Goal.AT_LEAST,
+            0.9),
+    RIVALS_MARIADB_STARTER_LONE(
+            "The starter's default on MariaDB, 1 in flight: sales relative to Spring Integration", Goal.AT_LEAST, 0.8),
+    RIVALS_MARIADB_STARTER_ITEMS(
+            "The starter's default on MariaDB, 16 items: sales relative to Spring Integration", Goal.AT_LEAST, 0.8),
+    RIVALS_MARIADB_STARTER_HOT(
+            "The starter's default on MariaDB, 16 on one item: sales relative to Spring Integration", Goal.AT_LEAST, 1),
+    RIVALS_MARIADB_JDBC_LONE(
+            "Locks in Redis, fence in MariaDB, 1 in flight: sales relative to a fence by hand", Goal.AT_LEAST, 0.75),
+    RIVALS_MARIADB_JDBC_ITEMS(
+            "Locks in Redis, fence in MariaDB, 16 items: sales relative to a fence by hand", Goal.AT_LEAST, 0.75),
+    RIVALS_MARIADB_JDBC_HOT(
+            "Locks in Redis, fence in MariaDB, 16 on one item: sales relative to a fence by hand", Goal.AT_LEAST, 0.75),
     FREE1_VS_BARE("Uncontended lock, 1 in flight: throughput relative to bare Lettuce", Goal.AT_LEAST, 0.9),
     FREE1_VS_REDISSON("Uncontended lock, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 1.6),
     FREE64_VS_BARE("Uncontended lock, 64 in flight: throughput relative to bare Lettuce", Goal.AT_LEAST, 2.0),

@@ -3,6 +3,7 @@ package io.reactivelock.speed.mysql;
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;
 import io.reactivelock.mysql.MySqlLockBackend;
+import io.reactivelock.speed.subject.JdbcRivals;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.NotHeld;
 import io.reactivelock.speed.subject.ReactiveLock;
@@ -11,9 +12,7 @@ import io.reactivelock.speed.subject.SpringIntegration;
 import io.reactivelock.speed.subject.Subject;
 import java.time.Duration;
 import net.javacrumbs.shedlock.provider.r2dbc.R2dbcLockProvider;
-import org.springframework.integration.jdbc.lock.DefaultLockRepository;
 import org.springframework.integration.jdbc.lock.JdbcLockRegistry;
-import org.springframework.jdbc.datasource.DataSourceTransactionManager;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
@@ -47,11 +46,7 @@ public enum MySqlLock {
 
     /** Creates the tables of all subjects, each as its manual describes. */
     static void createTables(Database database, String url) {
-        database.execute("CREATE TABLE shedlock (name VARCHAR(64) PRIMARY KEY, lock_until TIMESTAMP(3) NOT NULL,"
-                + " locked_at TIMESTAMP(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3), locked_by VARCHAR(255) NOT NULL)");
-        database.execute("CREATE TABLE INT_LOCK (LOCK_KEY CHAR(36), REGION VARCHAR(100), CLIENT_ID CHAR(36),"
-                + " CREATED_DATE DATETIME(6) NOT NULL, EXPIRED_AFTER DATETIME(6) NOT NULL,"
-                + " PRIMARY KEY (LOCK_KEY, REGION))");
+        JdbcRivals.MYSQL_TABLES.forEach(database::execute);
         ConnectionPool pool = Database.pool(url);
         try {
             MySqlLockBackend.create(pool).createSchema().block();
@@ -106,11 +101,7 @@ public enum MySqlLock {
 
     private static MeasuredLock springIntegration(String url, Duration pause) {
         HikariDataSource connections = Database.jdbcPool(url, Database.CONNECTIONS);
-        DefaultLockRepository repository = new DefaultLockRepository(connections);
-        repository.setTransactionManager(new DataSourceTransactionManager(connections));
-        repository.afterPropertiesSet();
-        repository.afterSingletonsInstantiated();
-        JdbcLockRegistry registry = new JdbcLockRegistry(repository, Subject.LEASE_TIME);
+        JdbcLockRegistry registry = JdbcRivals.springIntegration(connections);
         registry.setIdleBetweenTries(pause);
         return SpringIntegration.on(registry, connections::close);
     }

@@ -4,8 +4,11 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
+import io.reactivelock.speed.subject.JdbcRivals;
 import io.reactivelock.speed.subject.Subject;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -52,11 +55,19 @@ final class Items {
         ConnectionFactory connections = ConnectionFactories.get(servers.database());
         R2dbcFencingGuard guard = servers.product().guard(connections);
         guard.createSchema().block();
-        servers.jdbc().batchUpdate("CREATE TABLE shop (id serial PRIMARY KEY)", ItemTable.PLAIN.definition());
+        List<String> tables = new ArrayList<>(
+                List.of("CREATE TABLE shop (id serial PRIMARY KEY)", ItemTable.PLAIN.definition(), JdbcSale.OWN_FENCE));
+        tables.addAll(servers.product() == Product.POSTGRESQL ? JdbcRivals.POSTGRES_TABLES : JdbcRivals.MYSQL_TABLES);
+        servers.jdbc().batchUpdate(tables.toArray(String[]::new));
         if (servers.product() == Product.POSTGRESQL) {
             servers.jdbc().execute(ItemTable.ENFORCED.definition());
             guard.enforce(ItemTable.ENFORCED.sqlName(), "'item:' || id").block();
             PostgresLockBackend.create(connections)
+                    .replyTimeout(Servers.REPLY_TIMEOUT)
+                    .createSchema()
+                    .block();
+        } else {
+            MySqlLockBackend.create(connections)
                     .replyTimeout(Servers.REPLY_TIMEOUT)
                     .createSchema()
                     .block();

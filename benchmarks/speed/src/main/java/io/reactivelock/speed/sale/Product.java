@@ -30,7 +30,7 @@ enum Product {
     /** Returns the forms that are measured on this database. */
     List<SaleForm> forms() {
         return this == POSTGRESQL
-                ? List.of(SaleForm.values())
+                ? SaleForm.onDrivers()
                 : SaleForm.withBaselines(List.of(SaleForm.REACTOR, SaleForm.VERTX, SaleForm.SPRING, SaleForm.JPA));
     }
 

@@ -18,13 +18,21 @@ public enum SaleForm {
     ENFORCED(Stack.SPRING, "Spring, enforced table", SpringCheckouts::enforced),
     JPA_REDISSON(Stack.JPA, "JPA, Redisson", JpaCheckout::redisson),
     JPA(Stack.JPA, "JPA, fenced DataSource", JpaCheckout::fenced),
-    JPA_SAME_DATABASE(Stack.JPA, "JPA, locks in PostgreSQL", JpaCheckout::sameDatabase);
+    JPA_SAME_DATABASE(Stack.JPA, "JPA, locks in PostgreSQL", JpaCheckout::sameDatabase),
+    NO_LOCK(Stack.JDBC, "JDBC, no lock", JdbcCheckouts::noLock),
+    JDBC_REDISSON(Stack.JDBC, "JDBC, Redisson", JdbcCheckouts::redisson),
+    OWN_FENCE(Stack.JDBC, "JDBC, Redisson and a fence by hand", JdbcCheckouts::ownFence),
+    JDBC(Stack.JDBC, "JDBC, locks in Redis", JdbcCheckouts::fenced),
+    SPRING_INTEGRATION(Stack.JDBC, "JDBC, Spring Integration", JdbcCheckouts::springIntegration),
+    STARTER(Stack.JDBC, "JDBC, the starter's default", JdbcCheckouts::starter),
+    SHEDLOCK(Stack.JDBC, "JDBC, ShedLock", JdbcCheckouts::shedLock);
 
     private enum Stack {
         REACTOR,
         VERTX,
         SPRING,
-        JPA
+        JPA,
+        JDBC
     }
 
     private final Stack stack;
@@ -51,7 +59,23 @@ public enum SaleForm {
             case VERTX -> VERTX_REDISSON;
             case SPRING -> SPRING_REDISSON;
             case JPA -> JPA_REDISSON;
+            case JDBC -> JDBC_REDISSON;
         };
+    }
+
+    /** Tells whether the form can run a load. Buyers of one item need a lock for which they can wait. */
+    boolean bears(Load load) {
+        return load != Load.HOT || (this != NO_LOCK && this != SHEDLOCK);
+    }
+
+    /** Returns our blocking setups and their rivals. Each setup follows its closest rival. */
+    static List<SaleForm> onPlainJdbc() {
+        return Stream.of(values()).filter(form -> form.stack == Stack.JDBC).toList();
+    }
+
+    /** Returns the forms that show each driver and API. */
+    static List<SaleForm> onDrivers() {
+        return Stream.of(values()).filter(form -> form.stack != Stack.JDBC).toList();
     }
 
     /** Returns the forms and their baselines, in the order of the report. */

@@ -33,7 +33,9 @@ final class SaleProgram {
                 program.shops(route).put(form, shop);
                 shop.sell(Load.LONE, 1);
                 shop.sell(Load.ITEMS, 6 * Items.COUNT);
-                shop.sell(Load.HOT, Items.COUNT);
+                if (shop.bears(Load.HOT)) {
+                    shop.sell(Load.HOT, Items.COUNT);
+                }
             }));
             return true;
         }

@@ -29,7 +29,7 @@ public final class SaleQuestion implements Question {
     private final Function<Bench, SaleRun> measure;
 
     private SaleQuestion(Product product, Route route) {
-        this(product, route, bench -> SaleRun.measure(bench, product, Set.of(route)));
+        this(product, route, bench -> SaleRun.measure(bench, Lineup.ofDrivers(product), Set.of(route)));
     }
 
     private SaleQuestion(Product product, Route route, Function<Bench, SaleRun> measure) {
@@ -71,7 +71,8 @@ public final class SaleQuestion implements Question {
                 Set<Route> all = routes.computeIfAbsent(sale.product, first -> EnumSet.noneOf(Route.class));
                 all.add(sale.route);
                 Function<Bench, SaleRun> once = bench -> {
-                    Mono<SaleRun> run = Mono.fromSupplier(() -> SaleRun.measure(bench, sale.product, all));
+                    Mono<SaleRun> run =
+                            Mono.fromSupplier(() -> SaleRun.measure(bench, Lineup.ofDrivers(sale.product), all));
                     return Objects.requireNonNull(runs.computeIfAbsent(sale.product, first -> run.cache())
                             .block());
                 };
@@ -119,10 +120,13 @@ public final class SaleQuestion implements Question {
     public QuestionResult answer(Bench bench) {
         SaleRun run = measure.apply(bench);
         SaleRates rates = new SaleRates(run.starts(), route);
-        QuestionResult.Builder answer = new QuestionResult.Builder(this).note(run.server());
+        QuestionResult.Builder answer = new QuestionResult.Builder(this);
+        run.notes(bench.plan().sale().warmUpLimit()).forEach(answer::note);
         for (Load load : Load.TIMED) {
             product.forms().forEach(form -> rates.report(form, load, answer));
-            formsWithKeys().forEach(form -> answer.value(key(form, load), Ratios.median(rates.ratios(form, load))));
+            formsWithKeys()
+                    .forEach(form ->
+                            answer.value(key(form, load), Ratios.median(rates.ratios(form, form.baseline(), load))));
         }
         if (route == Route.DELAYED) {
             answer.value(
@@ -130,11 +134,6 @@ public final class SaleQuestion implements Question {
                             Objects.requireNonNull(run.roundTrips().get(route)))
                     .note("Proxies delay each reply of both servers by " + Route.DELAY.toMillis() + " ms.");
         }
-        if (!ThreadUsage.AVAILABLE) {
-            answer.note("The CPU time and context switches of client and database are measured only on Linux.");
-        }
-        return answer.note(run.warmUpNote(bench.plan().sale().warmUpLimit()))
-                .note("Each subject has stored exactly the sales that it confirmed.")
-                .build();
+        return answer.build();
     }
 }

@@ -3,7 +3,9 @@ package io.reactivelock.speed.sale;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Ratios;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
@@ -15,29 +17,54 @@ import java.util.function.ToDoubleFunction;
  * @param route the route whose turns count
  */
 record SaleRates(List<SaleRun.Start> starts, Route route) {
-    /** Returns a form's rate relative to its baseline in each start. The median of the paired turns counts. */
-    List<Double> ratios(SaleForm form, Load load) {
+    /** Returns a form's rate relative to another in each start. The median of the paired turns counts. */
+    List<Double> ratios(SaleForm form, SaleForm other, Load load) {
         return starts.stream()
-                .map(start ->
-                        Ratios.medianRatio(rates(turns(start, form, load)), rates(turns(start, form.baseline(), load))))
+                .map(start -> Ratios.medianRatio(rates(turns(start, form, load)), rates(turns(start, other, load))))
                 .toList();
     }
 
     void report(SaleForm form, Load load, QuestionResult.Builder answer) {
         String metric = load.title();
-        answer.figure(metric, "sales/s", form.title(), median(form, load, turns -> Ratios.median(rates(turns))));
-        for (Cost cost : turns(starts.get(0), form, load).get(0).costs().keySet()) {
-            double perSale = median(form, load, turns -> perSale(turns, cost));
-            answer.figure(metric + ", " + cost.title(), cost.unit(), form.title(), perSale);
-        }
-        double compiling = median(form, load, turns -> sum(turns, Turn::compilerSeconds) / sum(turns, Turn::seconds));
-        answer.figure(metric + ", JIT compiler at work", "percent of the time", form.title(), 100 * compiling);
+        answer.figure(metric, "sales/s", form.title(), rate(form, load));
+        costs(form, load)
+                .forEach((cost, perSale) ->
+                        answer.figure(metric + ", " + cost.title(), cost.unit(), form.title(), perSale));
+        answer.figure(metric + ", JIT compiler at work", "percent of the time", form.title(), compiling(form, load));
         if (form != form.baseline()) {
-            List<Double> ratios = ratios(form, load);
-            answer.figure(metric + ", relative to Redisson", "ratio", form.title(), Ratios.median(ratios))
-                    .figure(metric + ", lowest start", "ratio", form.title(), Collections.min(ratios))
-                    .figure(metric + ", highest start", "ratio", form.title(), Collections.max(ratios));
+            reportSpread(metric + ", relative to Redisson", metric, form, ratios(form, form.baseline(), load), answer);
         }
+    }
+
+    void reportBesideRival(SaleForm form, SaleForm rival, Load load, QuestionResult.Builder answer) {
+        String metric = load.title() + ", relative to its rival";
+        reportSpread(metric, metric, form, ratios(form, rival, load), answer);
+    }
+
+    private static void reportSpread(
+            String ofMedian, String ofStarts, SaleForm form, List<Double> ratios, QuestionResult.Builder answer) {
+        answer.figure(ofMedian, "ratio", form.title(), Ratios.median(ratios))
+                .figure(ofStarts + ", lowest start", "ratio", form.title(), Collections.min(ratios))
+                .figure(ofStarts + ", highest start", "ratio", form.title(), Collections.max(ratios));
+    }
+
+    /** Returns the sales per second. */
+    double rate(SaleForm form, Load load) {
+        return median(form, load, turns -> Ratios.median(rates(turns)));
+    }
+
+    /** Returns the costs of one sale. */
+    Map<Cost, Double> costs(SaleForm form, Load load) {
+        Map<Cost, Double> costs = new EnumMap<>(Cost.class);
+        for (Cost cost : turns(starts.get(0), form, load).get(0).costs().keySet()) {
+            costs.put(cost, median(form, load, turns -> perSale(turns, cost)));
+        }
+        return costs;
+    }
+
+    /** Returns the percentage of the measured time in which the JIT compiler worked. */
+    double compiling(SaleForm form, Load load) {
+        return 100 * median(form, load, turns -> sum(turns, Turn::compilerSeconds) / sum(turns, Turn::seconds));
     }
 
     private double median(SaleForm form, Load load, Function<List<Turn>, Double> ofStart) {

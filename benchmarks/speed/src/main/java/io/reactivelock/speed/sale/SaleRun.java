@@ -22,8 +22,8 @@ record SaleRun(String server, Map<Route, Double> roundTrips, List<Start> starts)
     record Start(WarmUp warmUp, List<Turn> turns) {}
 
     /** Measures the routes in the same JVM. Saves the raw results after each start, so an aborted run keeps them. */
-    static SaleRun measure(Bench bench, Product product, Set<Route> measured) {
-        try (SaleDatabase database = SaleDatabase.start(product, bench.redis());
+    static SaleRun measure(Bench bench, Lineup lineup, Set<Route> measured) {
+        try (SaleDatabase database = SaleDatabase.start(lineup.product(), bench.redis());
                 Network network = Network.to(database.servers(), Route.DELAY)) {
             Map<Route, Servers> routes = new EnumMap<>(Map.of(Route.DIRECT, database.servers()));
             SaleRun run = new SaleRun(database.note(), new EnumMap<>(Route.class), new ArrayList<>());
@@ -32,19 +32,40 @@ record SaleRun(String server, Map<Route, Double> roundTrips, List<Start> starts)
                 run.roundTrips()
                         .put(Route.DELAYED, RoundTrip.millis(network.servers().database()));
             }
-            String file = "Sale-" + product.title() + (measured.contains(Route.DIRECT) ? "" : "Delayed") + ".json";
             for (int number = 1; number <= bench.plan().sale().starts(); number++) {
-                try (SaleStart start = new SaleStart(bench, database, number)) {
+                try (SaleStart start = new SaleStart(bench, lineup, database, number)) {
                     run.starts().add(start.run(routes, measured));
                 }
-                JsonMapper.shared().writeValue(bench.results().resolve(file), run);
+                measured.forEach(route ->
+                        JsonMapper.shared().writeValue(bench.results().resolve(lineup.file(route)), run.on(route)));
             }
             return run;
         }
     }
 
-    /** Returns sentences for the report that say how the warm-ups ended. */
-    String warmUpNote(Duration limit) {
+    /** Each route has a file of its own, so that publishing one keeps the raw results of the other. */
+    private SaleRun on(Route route) {
+        List<Start> ofRoute = starts.stream()
+                .map(start -> new Start(
+                        start.warmUp(),
+                        start.turns().stream()
+                                .filter(turn -> turn.route() == route)
+                                .toList()))
+                .toList();
+        return new SaleRun(server, route == Route.DIRECT ? Map.of() : roundTrips, ofRoute);
+    }
+
+    /** Returns the sentences for the report about the server, the warm-up and the check of the stock. */
+    List<String> notes(Duration warmUpLimit) {
+        List<String> notes = new ArrayList<>(List.of(server, warmUpNote(warmUpLimit)));
+        if (!ThreadUsage.AVAILABLE) {
+            notes.add("The CPU time and context switches of client and database are measured only on Linux.");
+        }
+        notes.add("Each subject has stored exactly the sales that it confirmed.");
+        return notes;
+    }
+
+    private String warmUpNote(Duration limit) {
         long cutShort =
                 starts.stream().map(Start::warmUp).filter(WarmUp::reachedLimit).count();
         String started = "The JVM was started " + times(starts.size()) + ". ";

@@ -21,11 +21,11 @@ final class SaleStart implements AutoCloseable {
     private final String name;
     private final SaleJvm jvm;
 
-    SaleStart(Bench bench, SaleDatabase database, int number) {
+    SaleStart(Bench bench, Lineup lineup, SaleDatabase database, int number) {
         this.bench = bench;
         this.database = database;
-        this.forms = database.servers().product().forms();
-        this.name = database.servers().product().benchmark() + "-" + number;
+        this.forms = lineup.forms();
+        this.name = lineup.name() + "-" + number;
         this.jvm = new SaleJvm(bench, name, WarmUp.JVM_FLAGS.toArray(String[]::new));
     }
 
@@ -60,7 +60,9 @@ final class SaleStart implements AutoCloseable {
             ThreadUsage client = new ThreadUsage(jvm.pid());
             ThreadUsage server = new ThreadUsage(database.pid());
             for (Load load : Load.TIMED) {
-                order.forEach(form -> turns.add(takeTurn(form, route, load, client, server)));
+                order.stream()
+                        .filter(form -> form.bears(load))
+                        .forEach(form -> turns.add(takeTurn(form, route, load, client, server)));
             }
             Collections.reverse(order);
         }

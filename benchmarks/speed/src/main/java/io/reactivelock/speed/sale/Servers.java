@@ -1,5 +1,7 @@
 package io.reactivelock.speed.sale;
 
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.ConnectionFactories;
@@ -32,6 +34,14 @@ record Servers(Product product, String database, String redis) {
                 .initialSize(0)
                 .maxSize(CONNECTIONS)
                 .build());
+    }
+
+    HikariDataSource jdbcPool() {
+        HikariConfig config = new HikariConfig();
+        config.setJdbcUrl(jdbcUrl());
+        config.setMinimumIdle(0);
+        config.setMaximumPoolSize(CONNECTIONS);
+        return new HikariDataSource(config);
     }
 
     /** Returns the JDBC URL of the database, with the login. */

@@ -24,6 +24,10 @@ final class Shop implements AutoCloseable {
         this.checkout = form.open(servers);
     }
 
+    boolean bears(Load load) {
+        return form.bears(load);
+    }
+
     /** Runs an exact number of sales. */
     void sell(Load load, int sales) {
         long sold = sellUpTo(load, sales, new Stopwatch(), HANGING);

@@ -35,7 +35,9 @@ record WarmUp(double seconds, List<Double> compilerShares) {
         List<Double> shares = new ArrayList<>();
         while (!isQuiet(shares) && whole.isWithin(limit)) {
             Stopwatch lap = new Stopwatch();
-            LAP.forEach((load, sales) -> shops.forEach(shop -> shop.sellUpTo(load, sales, whole, limit)));
+            LAP.forEach((load, sales) -> shops.stream()
+                    .filter(shop -> shop.bears(load))
+                    .forEach(shop -> shop.sellUpTo(load, sales, whole, limit)));
             if (whole.isWithin(limit)) {
                 shares.add(lap.compilerSeconds() / lap.seconds());
             }

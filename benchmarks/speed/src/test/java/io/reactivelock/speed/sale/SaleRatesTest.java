@@ -2,6 +2,7 @@ package io.reactivelock.speed.sale;
 
 import static io.reactivelock.speed.sale.SaleForm.JPA;
 import static io.reactivelock.speed.sale.SaleForm.JPA_REDISSON;
+import static io.reactivelock.speed.sale.SaleForm.JPA_SAME_DATABASE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.speed.harness.Question;
@@ -28,12 +29,27 @@ class SaleRatesTest {
                         new Figure("16 on one item, CPU time of Redis", "microseconds per sale", JPA.title(), 10));
     }
 
+    @Test
+    void comparesAFormWithItsRivalInsteadOfItsBaseline() {
+        QuestionResult.Builder answer = new QuestionResult.Builder(SaleQuestion.mySql());
+
+        new SaleRates(List.of(start(800), start(400), start(500)), Route.DIRECT)
+                .reportBesideRival(JPA, JPA_SAME_DATABASE, Load.HOT, answer);
+
+        assertThat(answer.build().figures())
+                .containsExactly(
+                        new Figure("16 on one item, relative to its rival", "ratio", JPA.title(), 1.25),
+                        new Figure("16 on one item, relative to its rival, lowest start", "ratio", JPA.title(), 1),
+                        new Figure("16 on one item, relative to its rival, highest start", "ratio", JPA.title(), 2));
+    }
+
     private static SaleRun.Start start(long sales) {
         return new SaleRun.Start(
                 new WarmUp(0, List.of()),
                 List.of(
                         turn(JPA, Route.DIRECT, sales),
                         turn(JPA, Route.DELAYED, 1),
+                        turn(JPA_SAME_DATABASE, Route.DIRECT, 400),
                         turn(JPA_REDISSON, Route.DIRECT, 1_000)));
     }
 

@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.RedisServer;
+import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
@@ -17,12 +19,16 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The tests run one at a time, because the server counts the WAL syncs of all its clients. */
 @Execution(ExecutionMode.SAME_THREAD)
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 @Tag("nightly")
 class ShopTest {
+    private static final Set<SaleForm> UNGUARDED = Set.of(
+            SaleForm.UNFENCED, SaleForm.NO_LOCK, SaleForm.OWN_FENCE, SaleForm.SPRING_INTEGRATION, SaleForm.SHEDLOCK);
+
     private static SaleDatabase postgres;
     private static RedisServer redis;
     private static Servers servers;
@@ -58,6 +64,25 @@ class ShopTest {
     }
 
     @Test
+    void fenceByHandRejectsAStaleToken() {
+        Items items = new Items(servers, ItemTable.PLAIN);
+        try (Shop shop = new Shop(SaleForm.OWN_FENCE, servers, items)) {
+            shop.sell(Load.LONE, 2);
+            JdbcSale sale = new JdbcSale(new DriverManagerDataSource(servers.jdbcUrl()));
+
+            assertThatThrownBy(() -> sale.sell(items.ids().get(0), OptionalLong.of(1)))
+                    .hasMessageContaining("the token 1 is stale");
+        }
+    }
+
+    /** The class path also has the backend for Redis, which the auto-configuration must not choose. */
+    @Test
+    void starterKeepsItsLocksInTheDatabaseAndAdvancesInTheGrant() {
+        assertThat(SaleCounts.durableCommits(SaleForm.STARTER, servers)).isEqualTo(2);
+        assertThat(servers.jdbc().queryForList("SELECT 1 FROM reactive_lock")).isNotEmpty();
+    }
+
+    @Test
     void enforcedTableRejectsAnUnguardedSale() {
         Items items = new Items(servers, ItemTable.ENFORCED);
         String sale =
@@ -72,13 +97,13 @@ class ShopTest {
         try (Shop shop = new Shop(form, servers, items)) {
             shop.sell(Load.LONE, 2);
             shop.sell(Load.ITEMS, 32);
-            shop.sell(Load.HOT, 32);
+            shop.sell(form.bears(Load.HOT) ? Load.HOT : Load.IN_TURN, 32);
         }
 
         assertThat(items.storedSales()).isEqualTo(66);
         String lock = Items.lockName(items.ids().get(0));
         assertThat(servers.jdbc().queryForList("SELECT 1 FROM fencing_guard WHERE resource = ?", lock))
-                .hasSize(form == form.baseline() || form == SaleForm.UNFENCED ? 0 : 1);
+                .hasSize(form == form.baseline() || UNGUARDED.contains(form) ? 0 : 1);
     }
 
     @Test
