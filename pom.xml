@@ -954,7 +954,6 @@
       <activation>
         <property>
           <name>full</name>
-          <value>true</value>
         </property>
       </activation>
       <modules>
@@ -1097,8 +1096,7 @@
       </build>
     </profile>
 
-    <!-- -Dfull=only, for .ci/run, runs only the tests that the default build leaves out. It uses that build's classes
-         and lints nothing, so the linters can run beside it, in the folder of -Dfull. -->
+    <!-- -Dfull=only, for .ci/run, leaves out the tests of the default build -->
     <profile>
       <id>only-full</id>
       <activation>
@@ -1107,25 +1105,9 @@
           <value>only</value>
         </property>
       </activation>
-      <modules>
-        <module>benchmarks</module>
-        <module>reactive-lock/integration-tests</module>
-      </modules>
       <properties>
         <groups>${full.groups}</groups>
       </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-surefire-plugin</artifactId>
-            <configuration>
-              <!-- A class may have tests in both builds, and the summary needs both reports. -->
-              <reportsDirectory>${project.basedir}/target/full/surefire-reports</reportsDirectory>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
     </profile>
 
     <!-- -Dquick is for trying one change in any module. It leaves out the long tests. -->
