@@ -138,6 +138,7 @@
     <!-- 2.42.0 is the last Error Prone that runs on JDK 17 -->
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
+    <plexus-compiler.version>2.16.2</plexus-compiler.version>
     <palantir-java-format.version>2.103.0</palantir-java-format.version>
 
     <!-- The default build excludes these tags, and -Dfull=only selects them, so every test runs in one of the two. -->
@@ -169,36 +170,11 @@
     <surefire.default.forks>1</surefire.default.forks>
     <!-- the sources that annotation processors write, which Error Prone leaves alone -->
     <error-prone.excluded>.*/generated-(test-)?sources/.*</error-prone.excluded>
-    <!-- Checks for libraries that no main code uses: Android, AutoValue, Flogger, Guava, Joda, Mockito, Truth, and
-         Error Prone's own API and annotations. Each would still cost time at every call in the sources. -->
-    <error-prone.needless>
-      -Xep:ASTHelpersSuggestions:OFF -Xep:AndroidInjectionBeforeSuper:OFF -Xep:AsyncCallableReturnsNull:OFF
-      -Xep:AsyncFunctionReturnsNull:OFF -Xep:AutoValueBoxedValues:OFF -Xep:AutoValueBuilderDefaultsInConstructor:OFF
-      -Xep:AutoValueConstructorOrderChecker:OFF -Xep:AutoValueFinalMethods:OFF -Xep:AutoValueImmutableFields:OFF
-      -Xep:AutoValueSubclassLeaked:OFF -Xep:BundleDeserializationCast:OFF -Xep:CacheLoaderNull:OFF
-      -Xep:ChainedAssertionLosesContext:OFF -Xep:CheckNotNullMultipleTimes:OFF -Xep:CompileTimeConstant:OFF
-      -Xep:DirectInvocationOnMock:OFF -Xep:DoNotMock:OFF -Xep:DoNotMockAutoValue:OFF
-      -Xep:ExpensiveLenientFormatString:OFF -Xep:FloatingPointAssertionWithinEpsilon:OFF
-      -Xep:FloggerArgumentToString:OFF -Xep:FloggerFormatString:OFF -Xep:FloggerLogString:OFF -Xep:FloggerLogVarargs:OFF
-      -Xep:FloggerPerWithoutRateLimit:OFF -Xep:FloggerSplitLogStatement:OFF -Xep:FloggerStringConcatenation:OFF
-      -Xep:ForOverride:OFF -Xep:FormatStringAnnotation:OFF -Xep:FragmentInjection:OFF -Xep:FragmentNotInstantiable:OFF
-      -Xep:FutureTransformAsync:OFF -Xep:FuturesGetCheckedIllegalExceptionType:OFF
-      -Xep:FuzzyEqualsShouldNotBeUsedInEqualsMethod:OFF -Xep:Immutable:OFF -Xep:IncompatibleArgumentType:OFF
-      -Xep:InlineMeInliner:OFF -Xep:IsLoggableTagLength:OFF -Xep:JodaConstructors:OFF -Xep:JodaDateTimeConstants:OFF
-      -Xep:JodaDurationWithMillis:OFF -Xep:JodaInstantWithMillis:OFF -Xep:JodaNewPeriod:OFF -Xep:JodaPlusMinusLong:OFF
-      -Xep:JodaTimeConverterManager:OFF -Xep:JodaToSelf:OFF -Xep:JodaWithDurationAddedLong:OFF
-      -Xep:LenientFormatStringValidation:OFF -Xep:MemoizeConstantVisitorStateLookups:OFF -Xep:MisformattedTestData:OFF
-      -Xep:MislabeledAndroidString:OFF -Xep:MissingTestCall:OFF -Xep:MockIllegalThrows:OFF
-      -Xep:MockNotUsedInProduction:OFF -Xep:MockitoUsage:OFF -Xep:MultimapKeys:OFF -Xep:MustBeClosedChecker:OFF
-      -Xep:ParcelableCreator:OFF -Xep:PreconditionsCheckNotNullRepeated:OFF -Xep:PreconditionsInvalidPlaceholder:OFF
-      -Xep:PreferInstanceofOverGetKind:OFF -Xep:PrivateSecurityContractProtoAccess:OFF
-      -Xep:ProtoTruthMixedDescriptors:OFF -Xep:RectIntersectReturnValueIgnored:OFF -Xep:RestrictedApi:OFF
-      -Xep:RobolectricShadowDirectlyOn:OFF -Xep:ShouldHaveEvenArgs:OFF -Xep:StaticMockMember:OFF
-      -Xep:ThrowIfUncheckedKnownChecked:OFF -Xep:ThrowIfUncheckedKnownUnchecked:OFF -Xep:TreeToString:OFF
-      -Xep:TruthAssertExpected:OFF -Xep:TruthConstantAsserts:OFF -Xep:TruthGetOrDefault:OFF
-      -Xep:TruthIncompatibleType:OFF -Xep:TypeEquals:OFF -Xep:UnnecessaryCopy:OFF
-      -Xep:UnnecessaryMethodInvocationMatcher:OFF -Xep:WakelockReleasedDangerously:OFF
-    </error-prone.needless>
+    <!-- the compiler of -Dfull, which runs Error Prone and NullAway; the module that builds it names another -->
+    <linter.id>javac-with-linters</linter.id>
+    <linter.group>io.reactivelock</linter.group>
+    <linter.artifact>integration-tests-linters</linter.artifact>
+    <linter.version>${project.version}</linter.version>
     <!-- published modules need Javadoc on their whole API; other modules override this -->
     <doclint.groups>all/protected</doclint.groups>
     <!-- BlockHound redefines JDK methods, which JDK 13 and newer allow only with a deprecated flag. Each test JVM would
@@ -959,6 +935,7 @@
       <modules>
         <module>benchmarks</module>
         <module>reactive-lock/integration-tests</module>
+        <module>reactive-lock/integration-tests/linters</module>
       </modules>
       <build>
         <!-- a separate folder, because the compiler would not lint the classes that another build has compiled -->
@@ -1007,6 +984,7 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
+              <compilerId>${linter.id}</compilerId>
               <showWarnings>true</showWarnings>
               <compilerArgs>
                 <!-- processing: Error Prone's processors claim no annotation; classfile: libraries omit annotations
@@ -1017,73 +995,28 @@
                 <arg>-Xdoclint/package:-io.reactivelock.internal,-io.reactivelock.shared.internal,-io.reactivelock.etcd.internal,-io.reactivelock.mongodb.internal,-io.reactivelock.fencing.internal,-io.reactivelock.fencing.internal.*,-io.reactivelock.fencing.postgresql.internal,-io.reactivelock.fencing.r2dbc.internal,-io.reactivelock.fencing.mysql.internal,-io.reactivelock.sql.internal,-io.reactivelock.sql.internal.*,-io.reactivelock.blocking.internal,-io.reactivelock.idempotency.internal,-io.reactivelock.spring.internal,-io.reactivelock.spring.internal.*,-io.reactivelock.mutiny.internal,-io.reactivelock.vertx.internal,-io.reactivelock.pgguard.internal</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
+                <arg>-XepDisableWarningsInGeneratedCode</arg>
+                <arg>-XepExcludedPaths:${error-prone.excluded}</arg>
+                <arg>-XepOpt:NullAway:OnlyNullMarked=true</arg>
               </compilerArgs>
             </configuration>
             <executions>
               <execution>
-                <id>default-compile</id>
-                <configuration>
-                  <compilerArgs combine.children="append">
-                    <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepExcludedPaths:${error-prone.excluded} ${error-prone.needless}</arg>
-                  </compilerArgs>
-                  <annotationProcessorPaths combine.children="append">
-                    <path>
-                      <groupId>com.google.errorprone</groupId>
-                      <artifactId>error_prone_core</artifactId>
-                      <version>${error-prone.version}</version>
-                    </path>
-                    <path>
-                      <groupId>com.uber.nullaway</groupId>
-                      <artifactId>nullaway</artifactId>
-                      <version>${nullaway.version}</version>
-                    </path>
-                  </annotationProcessorPaths>
-                </configuration>
-              </execution>
-              <execution>
                 <id>default-testCompile</id>
                 <configuration>
-                  <!-- This compiler loads Error Prone once for all modules, where the plugin loads it for each. It
-                       cannot run NullAway, but an unexpected null fails its test anyway. -->
-                  <compilerId>javac-with-errorprone</compilerId>
                   <compilerArgs combine.children="append">
                     <arg>-Xdoclint:-missing</arg>
-                    <arg>-XepDisableWarningsInGeneratedCode</arg>
-                    <arg>-XepExcludedPaths:${error-prone.excluded}</arg>
-                    <!-- the slowest checks of error-prone.needless; this compiler needs an argument for each -->
-                    <arg>-Xep:ASTHelpersSuggestions:OFF</arg>
-                    <arg>-Xep:AutoValueConstructorOrderChecker:OFF</arg>
-                    <arg>-Xep:AutoValueSubclassLeaked:OFF</arg>
-                    <arg>-Xep:ChainedAssertionLosesContext:OFF</arg>
-                    <arg>-Xep:CompileTimeConstant:OFF</arg>
-                    <arg>-Xep:FloatingPointAssertionWithinEpsilon:OFF</arg>
-                    <arg>-Xep:FloggerArgumentToString:OFF</arg>
-                    <arg>-Xep:ForOverride:OFF</arg>
-                    <arg>-Xep:FutureTransformAsync:OFF</arg>
-                    <arg>-Xep:Immutable:OFF</arg>
-                    <arg>-Xep:IncompatibleArgumentType:OFF</arg>
-                    <arg>-Xep:InlineMeInliner:OFF</arg>
-                    <arg>-Xep:JodaDateTimeConstants:OFF</arg>
-                    <arg>-Xep:JodaPlusMinusLong:OFF</arg>
-                    <arg>-Xep:JodaToSelf:OFF</arg>
-                    <arg>-Xep:MisformattedTestData:OFF</arg>
-                    <arg>-Xep:MissingTestCall:OFF</arg>
-                    <arg>-Xep:MustBeClosedChecker:OFF</arg>
-                    <arg>-Xep:PrivateSecurityContractProtoAccess:OFF</arg>
-                    <arg>-Xep:RestrictedApi:OFF</arg>
-                    <arg>-Xep:TreeToString:OFF</arg>
-                    <arg>-Xep:TruthAssertExpected:OFF</arg>
-                    <arg>-Xep:TruthIncompatibleType:OFF</arg>
-                    <arg>-Xep:UnnecessaryCopy:OFF</arg>
+                    <!-- An unexpected null fails its test anyway. -->
+                    <arg>-Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
               </execution>
             </executions>
             <dependencies>
               <dependency>
-                <groupId>org.codehaus.plexus</groupId>
-                <artifactId>plexus-compiler-javac-errorprone</artifactId>
-                <version>2.16.2</version>
+                <groupId>${linter.group}</groupId>
+                <artifactId>${linter.artifact}</artifactId>
+                <version>${linter.version}</version>
               </dependency>
               <dependency>
                 <groupId>com.google.errorprone</groupId>
