@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Both drivers on the default server. */
-@Tag("full")
+@Tag("nightly")
 class JdbcMariaDbPoolsTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

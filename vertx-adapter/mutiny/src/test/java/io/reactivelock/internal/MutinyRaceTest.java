@@ -36,7 +36,7 @@ import reactor.core.scheduler.Schedulers;
  * Cancels of a {@code Uni} that race with grants, on real threads. The test is in the engine's package, because it
  * checks that the engine keeps no state afterwards.
  */
-@Tag("full")
+@Tag("nightly")
 class MutinyRaceTest {
     private static final int RACES = Integer.getInteger("reactivelock.races", 20_000);
     private static final List<String> NAMES =

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The guard on the default MySQL or MariaDB server. */
-@Tag("full")
+@Tag("nightly")
 class VertxMySqlGuardTest extends VertxOnMySql {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -37,7 +37,7 @@ class JdbcConnectionsTest {
     }
 
     @Nested
-    @Tag("full")
+    @Tag("nightly")
     class OnMySql extends OnDriver {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

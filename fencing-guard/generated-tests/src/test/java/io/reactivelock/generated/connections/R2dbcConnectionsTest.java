@@ -36,7 +36,7 @@ class R2dbcConnectionsTest {
     }
 
     @Nested
-    @Tag("full")
+    @Tag("nightly")
     class OnMySql extends OnDriver {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

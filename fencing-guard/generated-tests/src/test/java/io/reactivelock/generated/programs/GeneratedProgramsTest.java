@@ -68,7 +68,7 @@ class GeneratedProgramsTest {
     }
 
     @Nested
-    @Tag("full")
+    @Tag("nightly")
     class OnMySql extends OnServer {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc;
 
 import org.junit.jupiter.api.Tag;
 
-@Tag("long")
+@Tag("nightly")
 class FailoverTest extends FailoverContract {
     FailoverTest() {
         super(R2dbcSubject.onPostgres());

@@ -40,7 +40,7 @@ class LeasedResultsTest {
     }
 
     @Nested
-    @Tag("full")
+    @Tag("nightly")
     class OnMySql extends LeasedResultsContract<MySqlGuardDatabase> {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 @Tag("delayed")
+@Tag("full")
 class RedisFencingGuardTest implements RecordGuardContract {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

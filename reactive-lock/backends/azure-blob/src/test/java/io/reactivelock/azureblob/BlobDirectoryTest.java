@@ -45,7 +45,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 @DisplayName("Revocations on the emulator, with faults between their requests")
-@Tag("full")
+@Tag("nightly")
 class BlobDirectoryTest {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);

@@ -14,7 +14,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** Runs the client's contracts on DynamoDB. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 @Tag("delayed")
 class DynamoClientContractTest implements LockCancellationContract {
     @RegisterExtension

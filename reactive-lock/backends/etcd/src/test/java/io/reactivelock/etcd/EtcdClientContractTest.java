@@ -11,7 +11,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on etcd. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 @Tag("delayed")
 class EtcdClientContractTest implements LockCancellationContract, LockQueueContract {
     @RegisterExtension

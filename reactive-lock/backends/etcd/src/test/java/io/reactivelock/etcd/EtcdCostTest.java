@@ -34,7 +34,7 @@ import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Counts the server's work for a lock, and the state that remains afterwards. */
-@Tag("full")
+@Tag("nightly")
 class EtcdCostTest {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on Hazelcast. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 @Tag("delayed")
 class HazelcastClientContractTest implements LockCancellationContract {
     private static HazelcastInstance client;

@@ -25,7 +25,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /** Tests members that die, and members without a CP subsystem. */
-@Tag("full")
+@Tag("nightly")
 class HazelcastMembersTest {
     @Test
     @DisplayName("D1: a lock stays held when a member is killed; without a majority, the error names the remedy")

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on MongoDB. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 @Tag("delayed")
 class MongoClientContractTest implements LockCancellationContract {
     @Override

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 
-@Tag("long")
+@Tag("nightly")
 class PostgresMovedEndpointTest implements MovedEndpointContract {
     @Override
     public Deployment deploy(OldServer old) {

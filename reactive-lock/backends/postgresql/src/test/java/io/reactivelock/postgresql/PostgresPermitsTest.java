@@ -17,6 +17,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the contracts of permits, and the contracts of locks on a single permit with a limit of one. */
+@Tag("full")
 class PostgresPermitsTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -58,7 +59,6 @@ class PostgresPermitsTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    @Tag("full")
     class OfAClient implements LockCancellationContract, LockQueueContract {
         @Override
         public LockBackend backend() {

@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
  * Runs behind PgBouncer in transaction mode, where each transaction may get another session and none receives
  * notifications.
  */
-@Tag("full")
+@Tag("nightly")
 class PostgresPoolerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Measures the disk space of one name, and of many cycles on it. The manual's figures use -Dcycles=200000. */
-@Tag("long")
+@Tag("nightly")
 class PostgresStorageTest {
     private static final int CYCLES = Integer.getInteger("cycles", 4_000);
     private static final int CYCLES_PER_CALL = 1_000;

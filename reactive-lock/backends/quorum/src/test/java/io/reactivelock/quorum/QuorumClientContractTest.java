@@ -14,7 +14,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on three Redis servers, of which one is dead. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 class QuorumClientContractTest implements LockClientContract, LockCancellationContract {
     private static List<RedisServer> servers = List.of();
 

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 
 /** Uses three databases of one Redis, so that all of the client's connections pass through one proxy. */
-@Tag("full")
+@Tag("nightly")
 class QuorumKilledClientTest implements KilledClientContract {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

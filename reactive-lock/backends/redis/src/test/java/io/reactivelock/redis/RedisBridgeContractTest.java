@@ -14,7 +14,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The contracts on a backend that takes each lock in both key formats. */
-@Tag("full")
+@Tag("nightly")
 class RedisBridgeContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();

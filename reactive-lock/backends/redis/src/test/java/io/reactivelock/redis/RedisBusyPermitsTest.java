@@ -28,7 +28,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** More callers than permits, which they release at once. */
-@Tag("full")
+@Tag("nightly")
 class RedisBusyPermitsTest {
     private static final RedisScript SCRIPT = RedisScript.load("permits.lua");
     private static final int LIMIT = 8;

@@ -36,7 +36,7 @@ import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** On a Cluster: a master dies. */
-@Tag("long")
+@Tag("nightly")
 class RedisClusterDeathTest {
     private static final Duration LEASE = Duration.ofMinutes(10);
     private static final Duration RENEWAL_INTERVAL = Duration.ofMinutes(1);

@@ -20,7 +20,7 @@ import reactor.test.StepVerifier;
 
 /** A master and its replica behind one address. The tests mostly wait, so they run at the same time. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 class RedisMovedEndpointTest implements MovedEndpointContract {
     @Override
     public Deployment deploy(OldServer old) {

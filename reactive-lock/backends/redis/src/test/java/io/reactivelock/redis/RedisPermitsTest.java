@@ -15,6 +15,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Permits pass their own contracts, and with a limit of one also the contracts of locks. */
+@Tag("full")
 class RedisPermitsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
@@ -51,7 +52,6 @@ class RedisPermitsTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    @Tag("full")
     class OfAClient implements LockCancellationContract, LockQueueContract {
         @Override
         public LockBackend backend() {

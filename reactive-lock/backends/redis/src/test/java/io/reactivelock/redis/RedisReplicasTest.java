@@ -47,7 +47,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** D10: grants that count only when replicas have them. */
-@Tag("full")
+@Tag("nightly")
 class RedisReplicasTest {
     private RedisServer master;
     private RedisServer replica;

@@ -49,7 +49,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /** On a Cluster: the slot of a lock moves to another node, and the clients have to find it there. */
-@Tag("full")
+@Tag("nightly")
 class RedisReshardTest {
     private static RedisCluster cluster;
     private static RedisClusterClient client;

@@ -30,11 +30,13 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Mono;
 
 /** Tests the table of {@link Place}. A proxy holds or drops replies, so that events arrive in a chosen order. */
+@Tag("full")
 class PlaceTest {
     private static final Duration SESSION = Duration.ofMinutes(20);
     private static final Duration LEASE = Duration.ofMinutes(10);

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the contracts of the lock client on ZooKeeper. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 @Tag("delayed")
 class ZooKeeperClientContractTest implements LockCancellationContract, LockQueueContract {
     @RegisterExtension

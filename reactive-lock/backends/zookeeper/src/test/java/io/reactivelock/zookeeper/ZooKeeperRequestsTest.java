@@ -44,7 +44,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Counts the requests that the backend sends or combines. Each test has a chroot, which shows in a multi's reply. */
-@Tag("full")
+@Tag("nightly")
 class ZooKeeperRequestsTest {
     private static final String NAME = "lock";
     private static final Duration SESSION = Duration.ofMinutes(20);

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Puts each project of {@link ArtifactProjects} on the module path, with only the libraries that Maven gives it. */
-@Tag("long")
+@Tag("nightly")
 @DisplayName("A user's module with our artifacts alone")
 class ModulePathTest {
     static final List<String> STORES = Stream.of(
@@ -77,7 +77,6 @@ class ModulePathTest {
 
     @ParameterizedTest(name = "{0}")
     @FieldSource("STORES")
-    @Tag("nightly")
     @DisplayName("takes a lock in each store")
     void runsAStore(String project) throws Exception {
         String program = ArtifactProjects.program(project);
@@ -88,7 +87,6 @@ class ModulePathTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("otherProjects")
-    @Tag("nightly")
     @DisplayName("runs the program of each other artifact")
     void runsAnotherArtifact(String project) throws Exception {
         runsAStore(project);

@@ -19,10 +19,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A row is the name of a blob, its content, its lease id if it has a lease, and then its metadata. */
 @DisplayName("An emulator of Azure Blob Storage across releases")
+@Tag("nightly")
 class BlobStoreTest extends StoreContract<BlobApplication> {
     @RegisterExtension
     static final OptionalServerExtension EMULATOR = new OptionalServerExtension(OptionalServer.AZURITE);

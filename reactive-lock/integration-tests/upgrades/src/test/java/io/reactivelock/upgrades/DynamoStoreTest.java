@@ -15,6 +15,7 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
@@ -27,6 +28,7 @@ import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
 
 /** A row is a table, and then {@code name:type:value} for each attribute of an item. */
 @DisplayName("An emulator of DynamoDB across releases")
+@Tag("nightly")
 class DynamoStoreTest extends StoreContract<DynamoApplication> {
     @RegisterExtension
     static final OptionalServerExtension EMULATOR = new OptionalServerExtension(OptionalServer.DYNAMODB);

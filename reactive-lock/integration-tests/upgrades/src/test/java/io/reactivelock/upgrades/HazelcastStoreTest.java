@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A row is the name of an atomic reference with its CP group, and its value. */
 @DisplayName("Hazelcast across releases")
+@Tag("nightly")
 class HazelcastStoreTest extends StoreContract<HazelcastApplication> {
     private HazelcastCluster cluster;
     private CPSubsystem subsystem;

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A row is a Lease in JSON, without the fields that the API server assigns. */
 @DisplayName("Kubernetes across releases")
+@Tag("nightly")
 class KubernetesStoreTest extends StoreContract<KubernetesApplication> {
     @RegisterExtension
     static final KubernetesExtension KUBERNETES = new KubernetesExtension();

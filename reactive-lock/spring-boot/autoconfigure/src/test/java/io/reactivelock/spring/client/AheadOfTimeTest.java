@@ -29,7 +29,7 @@ import org.springframework.core.io.support.PathMatchingResourcePatternResolver;
  * Runs an application whose beans were generated ahead of time, as Boot's plugins do. The test builds no native image.
  */
 @DisplayName("Ahead of time")
-@Tag("full")
+@Tag("nightly")
 class AheadOfTimeTest {
     private static final String CLASS_PATH = System.getProperty("java.class.path");
 

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
@@ -46,6 +47,7 @@ import reactor.core.publisher.Mono;
 
 /** Nothing here connects: the tests look at the address of the client that the locks use. */
 @DisplayName("Locks go to the Redis that the application uses")
+@Tag("full")
 class ApplicationRedisTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(

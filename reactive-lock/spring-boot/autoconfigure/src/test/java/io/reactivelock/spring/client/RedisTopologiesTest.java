@@ -28,7 +28,7 @@ import reactor.core.publisher.Mono;
 
 /** Checks that the application's own Redis properties also configure its locks, on each kind of deployment. */
 @DisplayName("Locks configured by the application's settings")
-@Tag("full")
+@Tag("nightly")
 class RedisTopologiesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 

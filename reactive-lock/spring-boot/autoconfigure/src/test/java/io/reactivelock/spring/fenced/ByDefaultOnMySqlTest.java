@@ -4,7 +4,7 @@ import io.reactivelock.testservers.MySqlExtension;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-@Tag("full")
+@Tag("nightly")
 class ByDefaultOnMySqlTest extends ByDefaultContract {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -144,7 +144,7 @@ class ShopHttpTest {
     }
 
     @Test
-    @Tag("long") // waits for the whole wait time of the example
+    @Tag("nightly") // waits for the whole wait time of the example
     @DisplayName("503 with Retry-After while another client holds the lock, and the actuator reports locks, health and"
             + " meters")
     void answers503WhileTheLockIsBusy() {

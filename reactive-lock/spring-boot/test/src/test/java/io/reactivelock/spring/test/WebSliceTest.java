@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.webflux.test.autoconfigure.WebFluxTest;
@@ -15,6 +16,7 @@ import org.springframework.test.web.reactive.server.WebTestClient;
 @AutoConfigureReactiveLock
 @AutoConfigureWebTestClient
 @DisplayName("A test of the web slice")
+@Tag("full")
 class WebSliceTest {
     @Autowired
     private WebTestClient web;

@@ -9,6 +9,7 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.annotation.Autowired;
 import org.springframework.boot.test.context.SpringBootTest;
@@ -22,6 +23,7 @@ import reactor.core.publisher.Mono;
         })
 @AutoConfigureReactiveLock
 @DisplayName("A test of the whole application")
+@Tag("full")
 class WholeApplicationTest {
     @Autowired
     private LockClient locks;
