@@ -52,7 +52,7 @@ public final class DefaultLockClient implements LockClient {
         lockSession = new BackendSession(backend, runtime);
         LockBackend permits = backend.permits().orElse(null);
         permitSession = permits == null ? null : new BackendSession(permits, runtime);
-        scopedWork = new ScopedWork(runtime.clock);
+        scopedWork = new ScopedWork(runtime);
     }
 
     private static long random(long bound) {

@@ -16,6 +16,9 @@ import reactor.core.publisher.Mono;
 class LeaseHandle implements Lease, RefusableLease {
     final NamedLease lease;
 
+    /** The number of scoped leases around this one. It is set before the work starts, which publishes it. */
+    int depth;
+
     LeaseHandle(NamedLease lease) {
         this.lease = lease;
     }

@@ -12,21 +12,35 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
+import reactor.util.context.Context;
 
 /**
  * The scoped form, {@code withLock}: runs work under a lease, cancels it on a loss, and always releases. It checks the
  * lease before and after the work, because no timer may have noticed a loss yet. (B7, B9, B17, C4)
+ *
+ * <p>A re-entry, a hand-off or a store in memory replies on the caller's thread, so many nested locks would overflow
+ * its stack. At every sixteenth level, the work therefore starts on a new stack, and the result returns on one. (G17)
  */
 final class ScopedWork {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.LockClient");
 
+    private static final int LEVELS_PER_STACK = 16;
+
     private final RepeatedWarning failedRelease;
 
-    ScopedWork(LeaseClock clock) {
+    /** Completes empty on a signal thread. */
+    private final Mono<Boolean> newStack;
+
+    /** A delivery scheduler gives each work a new stack, and the work must start there. */
+    private final boolean hasDeliveryScheduler;
+
+    ScopedWork(ClientRuntime runtime) {
+        newStack = Mono.create(sink -> runtime.signalThreads.run(sink::success));
+        hasDeliveryScheduler = runtime.options.deliveryScheduler().isPresent();
         failedRelease = new RepeatedWarning(
                 LOG,
                 "The work is done, but its lock could not be released; it expires after its lease time",
-                clock::nanos);
+                runtime.clock::nanos);
     }
 
     <T> Mono<T> one(Mono<Lease> acquire, Function<? super Lease, ? extends Mono<? extends T>> work) {
@@ -40,11 +54,13 @@ final class ScopedWork {
             Function<Lease, Mono<Boolean>> release = this::release;
             return Mono.usingWhen(
                             Mono.just(lease),
-                            held -> held.isValid() ? body : notStarted(held),
+                            held -> startsOnNewStack(held)
+                                    ? newStack.then(Mono.defer(() -> start(held, body)))
+                                    : start(held, body),
                             release,
                             this::releaseAfterFailure,
                             lease.isReentry() ? this::releaseAfterCancel : release)
-                    .contextWrite(context -> LeaseContext.put(context, lease));
+                    .contextWrite(context -> enter(context, lease));
         });
     }
 
@@ -57,13 +73,38 @@ final class ScopedWork {
             Function<Lease, Mono<Boolean>> release = this::release;
             Flux<T> stream = Flux.usingWhen(
                             Mono.just(lease),
-                            held -> held.isValid() ? body : notStarted(held),
+                            held -> startsOnNewStack(held)
+                                    ? newStack.thenMany(Flux.defer(() -> start(held, body)))
+                                    : start(held, body),
                             release,
                             this::releaseAfterFailure,
                             lease.isReentry() ? this::releaseAfterCancel : release)
-                    .contextWrite(context -> LeaseContext.put(context, lease));
+                    .contextWrite(context -> enter(context, lease));
             return lease instanceof NestedLease nested ? ReadAhead.of(nested.turn, stream) : stream;
         });
+    }
+
+    private static Context enter(Context context, Lease lease) {
+        if (lease instanceof LeaseHandle inner && context.getOrDefault(Lease.class, null) instanceof LeaseHandle outer) {
+            inner.depth = outer.depth + 1;
+        }
+        return LeaseContext.put(context, lease);
+    }
+
+    private static boolean endsStack(Lease lease) {
+        return lease instanceof LeaseHandle handle && (handle.depth + 1) % LEVELS_PER_STACK == 0;
+    }
+
+    private boolean startsOnNewStack(Lease lease) {
+        return !hasDeliveryScheduler && endsStack(lease);
+    }
+
+    private static <T> Mono<T> start(Lease lease, Mono<T> body) {
+        return lease.isValid() ? body : notStarted(lease);
+    }
+
+    private static <T> Publisher<T> start(Lease lease, Flux<T> body) {
+        return lease.isValid() ? body : notStarted(lease);
     }
 
     /**
@@ -94,9 +135,10 @@ final class ScopedWork {
 
     /** Logs a failed release, because the result of the work still counts. */
     private Mono<Boolean> release(Lease lease) {
-        return lease.release().onErrorResume(e -> {
+        Mono<Boolean> release = lease.release().onErrorResume(e -> {
             failedRelease.log(e);
             return Mono.empty();
         });
+        return endsStack(lease) ? release.then(newStack) : release;
     }
 }

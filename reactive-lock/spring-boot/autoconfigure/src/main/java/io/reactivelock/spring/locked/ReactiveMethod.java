@@ -8,7 +8,6 @@ import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.expression.BeanResolver;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.context.ContextView;
 
 /**
@@ -23,8 +22,6 @@ record ReactiveMethod(
         MethodFence fence,
         @Nullable ChainTransactions transactions)
         implements LockedMethod {
-    private static final int LOCKS_PER_STACK = 10;
-
     @Override
     public Object invoke(ProxyMethodInvocation call) {
         return result.fromPublisher(
@@ -52,24 +49,15 @@ record ReactiveMethod(
     }
 
     private static Mono<Object> one(CallLocks<LockScope> wanted, int held, Supplier<Mono<Object>> method) {
-        if (held == wanted.size()) {
-            return method.get();
-        }
-        Mono<Object> rest = wanted.scope(held).one(wanted.request(held), () -> one(wanted, held + 1, method));
-        return needsNewStack(held) ? rest.subscribeOn(Schedulers.parallel()).publishOn(Schedulers.parallel()) : rest;
+        return held < wanted.size()
+                ? wanted.scope(held).one(wanted.request(held), () -> one(wanted, held + 1, method))
+                : method.get();
     }
 
     private static Flux<Object> many(CallLocks<LockScope> wanted, int held, Supplier<Flux<Object>> method) {
-        if (held == wanted.size()) {
-            return method.get();
-        }
-        Flux<Object> rest = wanted.scope(held).many(wanted.request(held), () -> many(wanted, held + 1, method));
-        return needsNewStack(held) ? rest.subscribeOn(Schedulers.parallel()).publishOn(Schedulers.parallel(), 1) : rest;
-    }
-
-    /** A re-entry is granted and released without a change of thread, so many in a row would overflow the stack. */
-    private static boolean needsNewStack(int held) {
-        return held > 0 && held % LOCKS_PER_STACK == 0;
+        return held < wanted.size()
+                ? wanted.scope(held).many(wanted.request(held), () -> many(wanted, held + 1, method))
+                : method.get();
     }
 
     private Mono<Object> proceedOne(ProxyMethodInvocation call) {
