@@ -31,7 +31,7 @@
       <artifactId>reactive-lock-mutiny</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- the driver, without its Vert.x 5: the application brings the client of its own pool -->
+    <!-- the driver, without its Vert.x 5 and Netty 4.2: the application brings the client of its own pool -->
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>vertx-adapter-pg-guard</artifactId>
@@ -39,6 +39,10 @@
       <exclusions>
         <exclusion>
           <groupId>io.vertx</groupId>
+          <artifactId>*</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>io.netty</groupId>
           <artifactId>*</artifactId>
         </exclusion>
         <exclusion>
