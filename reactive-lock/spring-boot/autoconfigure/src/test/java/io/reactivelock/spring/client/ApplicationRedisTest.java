@@ -22,6 +22,12 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.scope.ScopedProxyUtils;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanDefinitionHolder;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
@@ -31,6 +37,9 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.assertj.AssertableApplicationContext;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ContextConsumer;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.support.SimpleThreadScope;
 import org.springframework.data.redis.connection.ReactiveRedisConnectionFactory;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
@@ -80,6 +89,30 @@ class ApplicationRedisTest {
                 });
         runner.withBean(LettuceConnectionFactory.class, () -> lettuce("redis-socket:///run/redis.sock"))
                 .run(context -> assertThat(uri(context).getSocket()).isEqualTo("/run/redis.sock"));
+    }
+
+    @Test
+    @Tag("nightly")
+    @ExtendWith(OutputCaptureExtension.class)
+    @DisplayName("with a warning if a refresh can replace the factory")
+    void warnsOfAFactoryInARefreshScope(CapturedOutput output) {
+        String warning = "The locks keep the address and the login";
+        Supplier<LettuceConnectionFactory> factory = () -> lettuce("redis://redis.prod.example:6380");
+        runner.withBean(LettuceConnectionFactory.class, factory).run(goTo("redis.prod.example", 6380));
+        assertThat(output.getAll()).doesNotContain(warning);
+
+        runner.withInitializer(context -> {
+                    context.getBeanFactory().registerScope("refresh", new SimpleThreadScope());
+                    BeanDefinitionRegistry beans = (BeanDefinitionRegistry) context.getBeanFactory();
+                    BeanDefinition target = new RootBeanDefinition(LettuceConnectionFactory.class, "refresh", factory);
+                    beans.registerBeanDefinition(
+                            "mine",
+                            ScopedProxyUtils.createScopedProxy(new BeanDefinitionHolder(target, "mine"), beans, true)
+                                    .getBeanDefinition());
+                })
+                .run(goTo("redis.prod.example", 6380));
+
+        assertThat(output.getAll()).containsOnlyOnce(warning);
     }
 
     @Test

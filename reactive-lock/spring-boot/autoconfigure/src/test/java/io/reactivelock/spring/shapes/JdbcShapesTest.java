@@ -42,12 +42,15 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.BeanFactory;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.simple.JdbcClient;
@@ -367,6 +370,19 @@ class JdbcShapesTest {
                                 assertThat(WrappedBorrow.isFenced(connection)).isTrue();
                             }
                         }));
+    }
+
+    @Test
+    @Tag("nightly")
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOfATenantProviderThatIsOnlyABean(CapturedOutput output) {
+        withBean(Selecting.class, () -> new Selecting(main.driver(), main.driver()));
+
+        assertThat(Applications.pools(shop.context())).containsEntry("further", PoolState.HIDDEN_TENANTS);
+        assertThat(output.getAll().lines().filter(line -> line.contains("Hibernate finds this provider by itself")))
+                .singleElement()
+                .asString()
+                .contains("further");
     }
 
     @Test
