@@ -85,7 +85,8 @@ final class ScopedWork {
     }
 
     private static Context enter(Context context, Lease lease) {
-        if (lease instanceof LeaseHandle inner && context.getOrDefault(Lease.class, null) instanceof LeaseHandle outer) {
+        if (lease instanceof LeaseHandle inner
+                && context.getOrDefault(Lease.class, null) instanceof LeaseHandle outer) {
             inner.depth = outer.depth + 1;
         }
         return LeaseContext.put(context, lease);

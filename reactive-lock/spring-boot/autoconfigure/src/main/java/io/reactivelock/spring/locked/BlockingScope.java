@@ -89,10 +89,11 @@ record BlockingScope(
 
     /** Runs a call within a leader's term, or returns empty if the term ends before its fences have advanced. */
     static Optional<Object> during(
-            LeaderTerm term, BeanFactory beans, BlockingResult result, ProxyMethodInvocation call) throws Throwable {
+            LeaderTerm term, BeanFactory beans, MethodFence fence, BlockingResult result, ProxyMethodInvocation call)
+            throws Throwable {
         BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
         BlockingCalls.awaitUninterruptibly(term.fenced());
-        Work<Optional<Object>, Throwable> work = lease -> result.proceed(call);
+        Work<Optional<Object>, Throwable> work = lease -> fence.run(() -> result.proceed(call));
         return term.lease().isValid()
                 ? beans.getBean(CLIENT, BlockingLockClient.class).withLease(term.lease(), work)
                 : Optional.empty();

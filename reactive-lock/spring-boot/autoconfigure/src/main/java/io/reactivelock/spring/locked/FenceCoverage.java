@@ -1,6 +1,7 @@
 package io.reactivelock.spring.locked;
 
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.pools.FencedPools;
 import io.reactivelock.spring.internal.pools.PoolPostProcessor;
@@ -9,6 +10,7 @@ import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -28,6 +30,8 @@ import org.springframework.util.ReflectionUtils;
  * the same, but its bean can hand the lease over  warns            warns
  * any other                                       is watched       is watched
  * </pre>
+ *
+ * <p>A {@link LeaderOnly} method is judged as a locked method is by default.
  */
 final class FenceCoverage {
     private final ConfigurableListableBeanFactory beans;
@@ -45,10 +49,18 @@ final class FenceCoverage {
      * @throws InvalidLockedException if the method demands a fence that it cannot have
      */
     MethodFence of(Method method, Class<?> targetClass, List<MergedAnnotation<Locked>> annotations) {
+        return judged(method, targetClass, (verdict, fence) -> verdict.ofLocked(annotations, fence));
+    }
+
+    /** Judges a {@link LeaderOnly} method at the same time as {@link #of}. */
+    MethodFence ofLeader(Method method, Class<?> targetClass) {
+        return judged(method, targetClass, (verdict, fence) -> verdict.ofLeader(fence));
+    }
+
+    private MethodFence judged(Method method, Class<?> targetClass, BiConsumer<Verdict, MethodFence> how) {
         MethodFence fence = new MethodFence();
         if (beans.containsBean(FencedPools.NAME)) {
-            Runnable judge =
-                    () -> new Verdict(beans, method, ClassUtils.getUserClass(targetClass)).apply(annotations, fence);
+            Runnable judge = () -> how.accept(new Verdict(beans, method, ClassUtils.getUserClass(targetClass)), fence);
             if (!postpone(judge)) {
                 judge.run();
             }
@@ -77,34 +89,70 @@ final class FenceCoverage {
         private static final String R2DBC_GUARD = "io.reactivelock.fencing.r2dbc.R2dbcFencingGuard";
         private static final String BLOCKING_CLIENT = "io.reactivelock.blocking.BlockingLockClient";
 
-        void apply(List<MergedAnnotation<Locked>> annotations, MethodFence fence) {
-            FencedPools pools = beans.getBean(FencedPools.NAME, FencedPools.class);
-            List<MergedAnnotation<Locked>> fenced = annotations.stream()
-                    .filter(each -> fencing(each) != Locked.Fencing.FALSE && !hasOtherStore(each))
+        /**
+         * One lease of a method that should be fenced.
+         *
+         * @param guard null if the starter decides later whether there is one
+         * @param strict the annotation, if it has {@code fenced = TRUE}
+         */
+        private record Demand(
+                @Nullable FencingGuard guard,
+                boolean namesGuard,
+                @Nullable MergedAnnotation<Locked> strict) {}
+
+        void ofLocked(List<MergedAnnotation<Locked>> annotations, MethodFence fence) {
+            List<Demand> demands = annotations.stream()
+                    .filter(each -> fencing(each) != Locked.Fencing.FALSE)
+                    .map(each -> new Demand(
+                            GuardedScope.chosen(each, beans).orElse(null),
+                            !each.getString("guard").isEmpty(),
+                            fencing(each) == Locked.Fencing.TRUE ? each : null))
                     .toList();
+            apply(demands, annotations.size(), "set fenced = FALSE", fence);
+        }
+
+        /** A term advances each guard, and its annotation has no attribute that turns the fence off. */
+        void ofLeader(MethodFence fence) {
+            List<Demand> ofGuards = beans.containsBean(GuardedScope.IF_USED)
+                    ? List.of()
+                    : beans.getBeanProvider(FencingGuard.class).stream()
+                            .map(guard -> new Demand(guard, false, null))
+                            .toList();
+            List<Demand> demands = ofGuards.isEmpty() ? List.of(new Demand(null, false, null)) : ofGuards;
+            apply(demands, demands.size(), "it needs no fence", fence);
+        }
+
+        /**
+         * @param leases the number of all leases of the method, also of those that need no fence
+         * @param ifHarmless the advice for a method that writes nothing
+         */
+        private void apply(List<Demand> demands, int leases, String ifHarmless, MethodFence fence) {
+            FencedPools pools = beans.getBean(FencedPools.NAME, FencedPools.class);
+            List<Demand> fenced =
+                    demands.stream().filter(each -> !hasOtherStore(each)).toList();
             if (fenced.isEmpty() || !pools.isOn()) {
                 return;
             }
             pools.use(beans);
             String name = ClassUtils.getQualifiedMethodName(method, targetClass);
-            boolean isWatched = fenced.size() == annotations.size();
-            for (MergedAnnotation<Locked> annotation : fenced) {
-                String reason = obstacle(annotation).orElse(null);
-                if (reason != null && fencing(annotation) == Locked.Fencing.TRUE && !canHandOver()) {
+            boolean isWatched = fenced.size() == leases;
+            for (Demand demand : fenced) {
+                String reason = obstacle(demand).orElse(null);
+                if (reason != null && demand.strict() != null && !canHandOver()) {
                     throw InvalidLockedException.of(
-                            annotation,
+                            demand.strict(),
                             method,
                             "it has fenced = TRUE, but " + reason,
                             "Apply that remedy. If your code passes the token to a guard itself, remove fenced = TRUE,"
                                     + " or inject that guard into the method's bean.");
                 }
                 if (reason != null) {
-                    pools.methods().report(name, reason + ". If it writes nothing, set fenced = FALSE");
+                    pools.methods().report(name, reason + ". If it writes nothing, " + ifHarmless);
                     isWatched = false;
                 }
             }
             if (isWatched) {
-                fence.watchWith(pools.methods().watch(name));
+                fence.watchWith(pools.methods().watch(name, ifHarmless));
             }
         }
 
@@ -112,10 +160,8 @@ final class FenceCoverage {
             return annotation.getEnum("fenced", Locked.Fencing.class);
         }
 
-        private boolean hasOtherStore(MergedAnnotation<Locked> annotation) {
-            return GuardedScope.chosen(annotation, beans)
-                    .filter(guard -> driverOf(guard).isEmpty())
-                    .isPresent();
+        private boolean hasOtherStore(Demand demand) {
+            return demand.guard() != null && driverOf(demand.guard()).isEmpty();
         }
 
         private Optional<String> driverOf(FencingGuard guard) {
@@ -125,14 +171,14 @@ final class FenceCoverage {
             return isA(guard.getClass(), R2DBC_GUARD) ? Optional.of(OF_R2DBC) : Optional.empty();
         }
 
-        private Optional<String> obstacle(MergedAnnotation<Locked> annotation) {
+        private Optional<String> obstacle(Demand demand) {
             boolean isBlocking = BlockingResult.isBlocking(method);
             String own = isBlocking ? OF_JDBC : OF_R2DBC;
             Optional<PoolPostProcessor<?>> ofMethod = withPools(own);
             if (ofMethod.isPresent()) {
-                return ofMethod.get().obstacle(annotation.getString("guard").isEmpty());
+                return ofMethod.get().obstacle(!demand.namesGuard());
             }
-            boolean hasOwnGuard = GuardedScope.chosen(annotation, beans)
+            boolean hasOwnGuard = Optional.ofNullable(demand.guard())
                     .flatMap(this::driverOf)
                     .filter(own::equals)
                     .isPresent();
@@ -144,7 +190,7 @@ final class FenceCoverage {
                             ? "the lease of a blocking method stays on its thread, where no R2DBC pool can see it;"
                                     + " return a Mono or a Flux, or add fencing-guard-jdbc for writes through JDBC"
                             : "the lease of a reactive or suspending method stays in the Reactor Context, where no JDBC"
-                                    + " pool can see it; put @Locked on a blocking method, and call that one");
+                                    + " pool can see it; put the annotation on a blocking method, and call that one");
         }
 
         private Optional<PoolPostProcessor<?>> withPools(String driver) {

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.SmartLifecycle;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -34,15 +35,18 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Participant in the elections of all {@link LeaderOnly} methods, from startup to shutdown. */
-final class LeaderTerms implements BeanPostProcessor, SmartLifecycle, LockUse.Methods {
+final class LeaderTerms implements BeanPostProcessor, SmartInitializingSingleton, SmartLifecycle, LockUse.Methods {
     private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
 
-    private final ConfigurableBeanFactory beans;
+    private final ConfigurableListableBeanFactory beans;
     private final Map<String, Candidacy> candidacies = new ConcurrentHashMap<>();
+    private final FenceCoverage coverage;
+    private final Map<Method, MethodFence> fences = new ConcurrentHashMap<>();
     private volatile boolean running;
 
-    LeaderTerms(ConfigurableBeanFactory beans) {
+    LeaderTerms(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
+        this.coverage = new FenceCoverage(beans);
     }
 
     @Override
@@ -87,12 +91,17 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle, LockUse.Me
         Class<?> type = ClassUtils.getUserClass(bean);
         if (AnnotationUtils.isCandidateClass(type, LeaderOnly.class)) {
             MethodIntrospector.selectMethods(type, (Method method) -> name(method) != null)
-                    .forEach(this::enrol);
+                    .forEach(method -> enrol(method, type));
         }
         return bean;
     }
 
-    private void enrol(Method method) {
+    @Override
+    public void afterSingletonsInstantiated() {
+        coverage.start();
+    }
+
+    private void enrol(Method method, Class<?> type) {
         try {
             if (!ResultType.mayBeEmpty(method)) {
                 throw new IllegalArgumentException("a skipped call completes empty, but its return type cannot be empty"
@@ -104,6 +113,9 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle, LockUse.Me
         }
         String name = Objects.requireNonNull(name(method));
         candidacies.computeIfAbsent(name, first -> new Candidacy());
+        if (!fences.containsKey(method)) { // not computeIfAbsent, because the verdict may create further beans
+            fences.put(method, coverage.ofLeader(method, type));
+        }
         if (running) {
             begin();
         }
@@ -120,18 +132,19 @@ final class LeaderTerms implements BeanPostProcessor, SmartLifecycle, LockUse.Me
         ProxyMethodInvocation call = LockedMethod.proxyCall(invocation);
         Object target = call.getThis();
         Method method = AopUtils.getMostSpecificMethod(call.getMethod(), target == null ? null : target.getClass());
+        MethodFence fence = Objects.requireNonNullElseGet(fences.get(method), MethodFence::new);
         if (BlockingResult.isBlocking(method)) {
             BlockingResult blocking = new BlockingResult(method.getReturnType());
             LeaderTerm term = term(method);
             return blocking.orEmpty(
-                    term == null ? Optional.empty() : BlockingScope.during(term, beans, blocking, call));
+                    term == null ? Optional.empty() : BlockingScope.during(term, beans, fence, blocking, call));
         }
         ResultType result = ResultType.of(method);
-        Flux<Object> values = ifLeading(method, () -> work(call, result));
+        Flux<Object> values = ifLeading(method, () -> fence.many(work(call, result)));
         return result.fromPublisher(result.isMany() ? values : values.singleOrEmpty());
     }
 
-    private static Publisher<Object> work(ProxyMethodInvocation call, ResultType result) {
+    private static Flux<Object> work(ProxyMethodInvocation call, ResultType result) {
         try {
             return result.many(LockedMethod.proceed(call));
         } catch (Throwable e) {

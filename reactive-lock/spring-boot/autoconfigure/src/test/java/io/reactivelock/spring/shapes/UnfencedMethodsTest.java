@@ -10,6 +10,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.Locked.Fencing;
 import io.reactivelock.spring.internal.pools.PoolReport;
@@ -18,6 +19,7 @@ import io.reactivelock.spring.shapes.JdbcShapesTest.FinalPool;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
@@ -41,6 +43,7 @@ import org.springframework.core.Ordered;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** A locked method is fenced, or the application is told: at the start if definitions show it, and otherwise later. */
 @ExtendWith(OutputCaptureExtension.class)
@@ -90,6 +93,19 @@ class UnfencedMethodsTest {
     static class DemandingHidden extends Demanding implements Runnable {
         @Override
         public void run() {}
+    }
+
+    static class Leading {
+        @LeaderOnly("leader")
+        public Mono<Void> reactive() {
+            return Mono.empty();
+        }
+
+        @LeaderOnly("leader")
+        public Optional<Boolean> blocking(Runnable work) {
+            work.run();
+            return Optional.of(true);
+        }
     }
 
     record Early(DataSource source) implements BeanPostProcessor, Ordered {
@@ -275,6 +291,26 @@ class UnfencedMethodsTest {
             sales.sell(sku, sql.sql("SELECT 1").then()).block(Site.PATIENCE);
             assertThat(unfenced(context)).isEmpty();
         }
+    }
+
+    @Test
+    @Tag("nightly")
+    void namesTheMethodsOfALeaderInBothWays(CapturedOutput output) {
+        shop.start(onJdbc(Leading.class), "reactive-lock.store=memory");
+        Leading leading = shop.context().getBean(Leading.class);
+        assertThat(unfenced(shop.context())).containsExactly("Leading.reactive");
+
+        Mono.fromSupplier(() -> leading.blocking(() -> {}))
+                .filter(Optional::isPresent)
+                .repeat()
+                .take(MANY_RUNS)
+                .subscribeOn(Schedulers.boundedElastic())
+                .blockLast(Site.PATIENCE);
+        assertThat(unfenced(shop.context())).containsExactly("Leading.blocking", "Leading.reactive");
+        assertThat(output.getAll()).doesNotContain("set fenced = FALSE");
+
+        assertThat(leading.blocking(() -> shop.sql().execute("SELECT 1"))).isPresent();
+        assertThat(unfenced(shop.context())).containsExactly("Leading.reactive");
     }
 
     @Test

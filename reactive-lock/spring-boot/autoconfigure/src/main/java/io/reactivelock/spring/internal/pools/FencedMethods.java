@@ -58,18 +58,21 @@ public final class FencedMethods {
         }
     }
 
-    public Watch watch(String method) {
-        return new Watch(method);
+    /** Starts to watch a method. The second argument is the advice for a method that writes nothing. */
+    public Watch watch(String method, String ifHarmless) {
+        return new Watch(method, ifHarmless);
     }
 
     /** The runs of one method. */
     public final class Watch {
         private final String method;
+        private final String ifHarmless;
         private long misses; // guarded by this
         private volatile boolean isOver;
 
-        private Watch(String method) {
+        private Watch(String method, String ifHarmless) {
             this.method = method;
+            this.ifHarmless = ifHarmless;
         }
 
         /** Tells whether the method has used a fenced connection, so that its further runs cost nothing. */
@@ -93,7 +96,7 @@ public final class FencedMethods {
                         method,
                         "it has run " + MANY_RUNS + " times without using a fenced connection. Declare its pool as a"
                                 + " bean, and write on the method's own thread or in the chain that it returns. If it"
-                                + " writes nothing to an SQL database, set fenced = FALSE");
+                                + " writes nothing to an SQL database, " + ifHarmless);
             }
         }
     }
