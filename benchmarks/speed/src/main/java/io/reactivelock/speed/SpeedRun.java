@@ -8,6 +8,7 @@ import io.reactivelock.speed.database.DatabaseQuestion;
 import io.reactivelock.speed.fenced.FencedQuestion;
 import io.reactivelock.speed.freecycle.FreeCycleQuestion;
 import io.reactivelock.speed.handoff.HandOffQuestion;
+import io.reactivelock.speed.handoff.HandOffStore;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Question;
@@ -79,7 +80,12 @@ final class SpeedRun implements Callable<Integer> {
             RivalsQuestion.mariaDb(),
             new FreeCycleQuestion(),
             new HotKeyQuestion(),
-            new HandOffQuestion(),
+            new HandOffQuestion(HandOffStore.REDIS),
+            new HandOffQuestion(HandOffStore.POSTGRESQL),
+            new HandOffQuestion(HandOffStore.MYSQL),
+            new HandOffQuestion(HandOffStore.MARIADB),
+            new HandOffQuestion(HandOffStore.ETCD),
+            new HandOffQuestion(HandOffStore.ZOOKEEPER),
             new WaitingQuestion(),
             new ClusterQuestion(),
             new CancelQuestion(),
@@ -125,7 +131,7 @@ final class SpeedRun implements Callable<Integer> {
     @Option(
             names = "--starts",
             paramLabel = "N",
-            description = "start the JVM of a sale N times (default: 3, or 1 with --quick)")
+            description = "start the JVM of a sale or a hand-off N times (default: 3, or 1 with --quick)")
     private @Nullable Integer starts;
 
     @Option(

@@ -2,8 +2,10 @@ package io.reactivelock.speed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.SpeedPlan;
+import io.reactivelock.speed.sale.RivalsQuestion;
 import io.reactivelock.speed.sale.SaleForm;
 import io.reactivelock.speed.sale.SaleQuestion;
 import java.io.IOException;
@@ -71,13 +73,66 @@ class PublishTest {
         assertThat(published.resolve("ratios.json")).content().contains("free1_vs_bare", "sale_jpa_hot");
     }
 
+    @Test
+    void publishesOnlyTheFilesOfTheNamedTable() throws IOException {
+        Path readme = Files.copy(README, folder.resolve("README.md"));
+        Path front = Files.writeString(
+                folder.resolve("front.md"),
+                "- Before.\n- An [old\n  figure](benchmarks/speed/README.md#beside-the-rivals).\n- After.\n");
+        Path published = Files.createDirectories(folder.resolve("results/published"));
+        Files.writeString(published.resolve("ratios.json"), "{\"sale_jpa_hot\": 2}");
+        Files.writeString(published.resolve("Sale-PostgreSQL.json"), "earlier");
+        Path run = Files.createDirectory(folder.resolve("run"));
+        Files.writeString(run.resolve("Sale-PostgreSQL.json"), "later");
+        Files.writeString(run.resolve("Rivals-MariaDB.json"), "later");
+        List<QuestionResult> answers =
+                List.of(sale(), rates(RivalsQuestion.postgres(), 1.5), rates(RivalsQuestion.mariaDb(), 1.6));
+        new SpeedReport(SpeedPlan.FULL, new Machine("", 2, 0), "Redis 8.8", answers, List.of()).writeFigures(run);
+
+        ScriptRun publish = ScriptRun.of("publish", run, "--only", "rivals", "--readme", readme, "--front-page", front);
+
+        assertThat(publish.exitCode()).as(publish.output()).isZero();
+        assertThat(readme)
+                .content(StandardCharsets.UTF_8)
+                .contains("| MariaDB, the starter's default | Spring Integration | 0.90 (0.80 to 1.60) |")
+                .contains("| ShedLock, no fence | 1.60 (1.40 to 1.70) | 1.60 (1.40 to 1.70) | | 300 | 300 | 300 |");
+        assertThat(front)
+                .content(StandardCharsets.UTF_8)
+                .startsWith("- Before.\n- The starter")
+                .containsIgnoringWhitespaces("reaches [0.90 to 0.90 of the rate]")
+                .endsWith(".\n- After.\n");
+        assertThat(published.toFile().list())
+                .containsExactlyInAnyOrder(
+                        "ratios.json",
+                        "Sale-PostgreSQL.json",
+                        "Rivals-MariaDB.json",
+                        "results-rivals.md",
+                        "results-rivals-mariadb.md");
+        assertThat(published.resolve("Sale-PostgreSQL.json")).hasContent("earlier");
+        assertThat(published.resolve("ratios.json")).content().contains("\"sale_jpa_hot\": 2,", "rivals_mariadb_jdbc");
+        assertThat(published.resolve("results-rivals-mariadb.md"))
+                .content(StandardCharsets.UTF_8)
+                .contains("Run: full", "on MariaDB")
+                .doesNotContain("on PostgreSQL");
+    }
+
     private static QuestionResult sale() {
-        QuestionResult.Builder answer = new QuestionResult.Builder(SaleQuestion.direct());
-        SaleQuestion.direct().keys().forEach(key -> answer.value(key, 1.5));
+        return rates(SaleQuestion.direct(), 1.5);
+    }
+
+    private static QuestionResult rates(Question question, double ratio) {
+        QuestionResult.Builder answer = new QuestionResult.Builder(question);
+        question.keys().forEach(key -> answer.value(key, ratio));
+        List<Double> besideRival = List.of(0.8, 0.9, ratio);
         for (String load : List.of("1 in flight", "16 items", "16 on one item")) {
             for (SaleForm form : SaleForm.values()) {
                 answer.figure(load, "sales/s", form.title(), 2_000)
-                        .figure(load + ", relative to Redisson", "ratio", form.title(), 1.5)
+                        .figure(load + ", relative to Redisson", "ratio", form.title(), ratio)
+                        .spread(
+                                load + ", relative to its rival",
+                                load + ", relative to its rival",
+                                form.title(),
+                                besideRival)
                         .figure(load + ", lowest start", "ratio", form.title(), 1.4)
                         .figure(load + ", highest start", "ratio", form.title(), 1.7)
                         .figure(load + ", context switches of the client", "switches", form.title(), 4);

@@ -13,6 +13,7 @@ import io.reactivelock.speed.fenced.FencedWrite;
 import io.reactivelock.speed.fenced.WriteForm;
 import io.reactivelock.speed.freecycle.FreeCycle;
 import io.reactivelock.speed.handoff.HandOffQuestion;
+import io.reactivelock.speed.handoff.HandOffStore;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Jmh;
@@ -136,6 +137,8 @@ class SmokeTest {
                 "sale-delayed",
                 "sale-counts",
                 "hot-key",
+                "hand-off-postgresql",
+                "hand-off-zookeeper",
                 "permits",
                 "adapter",
                 "etcd",
@@ -174,7 +177,7 @@ class SmokeTest {
 
         QuestionResult answer = ask(flavour == MySqlFlavour.MYSQL ? MySqlQuestion.mySql() : MySqlQuestion.mariaDb());
 
-        assertThat(answer.values()).hasSize(20);
+        assertThat(answer.values()).hasSize(16);
         assertThat(answer.figures())
                 .contains(new Figure("write", "statements", "unfenced", 1))
                 .contains(new Figure("write", "statements", "unfenced transaction", 3))
@@ -248,9 +251,15 @@ class SmokeTest {
 
     @Test
     void timesHandOffs() {
-        assertThat(ask(new HandOffQuestion()).figures())
-                .hasSize(6)
-                .allSatisfy(figure -> assertThat(figure.value()).isPositive());
+        assertThat(new HandOffQuestion(HandOffStore.REDIS)
+                        .answer(bench(tiny(2)))
+                        .figures())
+                .contains(new Figure("starts of the JVM", "starts", "Reactive Lock", 2))
+                .allSatisfy(figure -> assertThat(figure.value()).isPositive())
+                .extracting(Figure::metric)
+                .contains("hand-off, p50", "p50, relative to Redisson, lowest start")
+                .doesNotContain("hand-off, p99");
+        assertThat(results.resolve("HandOff-Redis.json")).content().contains("Redisson");
     }
 
     @Test

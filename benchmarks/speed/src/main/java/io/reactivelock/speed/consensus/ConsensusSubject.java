@@ -9,7 +9,4 @@ interface ConsensusSubject {
 
     /** Opens a client with its own connection. */
     MeasuredLock open(String server);
-
-    /** Returns whether the implementation can wait for a held lock. */
-    boolean waits();
 }

@@ -1,7 +1,6 @@
 package io.reactivelock.speed.consensus;
 
 import static io.reactivelock.speed.consensus.EtcdSubject.BARE;
-import static io.reactivelock.speed.consensus.EtcdSubject.LOCK_API;
 import static io.reactivelock.speed.consensus.EtcdSubject.REACTIVE_LOCK;
 
 import io.reactivelock.speed.harness.Bench;
@@ -15,8 +14,18 @@ import java.util.Set;
 
 /** Measures {@link EtcdSubject} on one server. */
 public final class EtcdQuestion implements Question {
-    /** The share of the plan's hand-offs. It is low because a hand-off of the Lock API takes up to 100 ms. */
-    private static final int HAND_OFF_DIVISOR = 25;
+    /** Starts a server that syncs its writes to disk, as in production. */
+    public static EtcdServer startServer() {
+        EtcdServer.missingExecutable().ifPresent(reason -> {
+            throw new BenchmarkException("Cannot run the etcd benchmark: " + reason + ".");
+        });
+        return EtcdServer.start("--unsafe-no-fsync=false");
+    }
+
+    /** Returns the sentences about that server for the report. */
+    public static String note(EtcdServer server) {
+        return "The server is " + server.description() + ". It waits for its disk.";
+    }
 
     @Override
     public String name() {
@@ -30,7 +39,7 @@ public final class EtcdQuestion implements Question {
 
     @Override
     public Set<Key> keys() {
-        return Set.of(Key.ETCD1_VS_BARE, Key.ETCD64_VS_BARE, Key.ETCD_HANDOFF_P50_VS_LOCK_API);
+        return Set.of(Key.ETCD1_VS_BARE, Key.ETCD64_VS_BARE);
     }
 
     @Override
@@ -40,19 +49,12 @@ public final class EtcdQuestion implements Question {
 
     @Override
     public QuestionResult answer(Bench bench) {
-        EtcdServer.missingExecutable().ifPresent(reason -> {
-            throw new BenchmarkException("Cannot run the etcd benchmark: " + reason + ".");
-        });
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
-        // sync writes to disk, as in production
-        try (EtcdServer server = EtcdServer.start("--unsafe-no-fsync=false")) {
-            int handOffs = bench.plan().handOffs() / HAND_OFF_DIVISOR;
-            LockRace race =
-                    LockRace.run(bench, EtcdCycle.class, List.of(EtcdSubject.values()), server.uri(), handOffs, answer);
-            answer.note("The server is " + server.description() + ". It waits for its disk.")
+        try (EtcdServer server = startServer()) {
+            LockRace race = LockRace.run(bench, EtcdCycle.class, List.of(EtcdSubject.values()), server.uri(), answer);
+            answer.note(note(server))
                     .value(Key.ETCD1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
-                    .value(Key.ETCD64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE))
-                    .value(Key.ETCD_HANDOFF_P50_VS_LOCK_API, race.handOffs().ratio(REACTIVE_LOCK, LOCK_API, 50));
+                    .value(Key.ETCD64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE));
         }
         bench.progress().accept("Etcd-held");
         RenewalCost.ofEachSize(RenewalCost::inEtcd).forEach(cost -> cost.addFigures(answer, REACTIVE_LOCK));

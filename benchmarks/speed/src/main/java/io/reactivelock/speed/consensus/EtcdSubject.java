@@ -13,11 +13,6 @@ public enum EtcdSubject implements ConsensusSubject {
         public MeasuredLock open(String server) {
             return new BareEtcd(server);
         }
-
-        @Override
-        public boolean waits() {
-            return false;
-        }
     },
     /** The {@code Lock} and {@code Unlock} requests of etcd, as jetcd's Lock client sends them. */
     LOCK_API("etcd Lock API") {
@@ -43,10 +38,5 @@ public enum EtcdSubject implements ConsensusSubject {
     @Override
     public String title() {
         return title;
-    }
-
-    @Override
-    public boolean waits() {
-        return true;
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.speed.consensus;
 
-import io.reactivelock.speed.handoff.HandOffRace;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.QuestionResult;
@@ -14,32 +13,22 @@ import java.util.Map;
  *
  * @param one the free cycle, one at a time
  * @param many the free cycle with 64 in flight
- * @param handOffs the hand-offs of the subjects that can wait
  */
-record LockRace(Scores one, Scores many, HandOffRace handOffs) {
-    /** Measures the subjects, with the given number of hand-offs in a round, and adds their figures to the answer. */
+record LockRace(Scores one, Scores many) {
+    /** Measures the subjects, and adds their figures to the answer. */
     static <S extends Enum<S> & ConsensusSubject> LockRace run(
             Bench bench,
             Class<? extends ConsensusCycle> benchmark,
             List<S> subjects,
             String server,
-            int handOffs,
             QuestionResult.Builder answer) {
         Workload lone = new Workload("inFlight1", server, subjects, 3);
         Workload concurrent = new Workload("inFlight64", server, subjects, 3);
         Map<Workload, Scores> scores = Jmh.run(bench, benchmark, "subject", lone, concurrent);
-        List<S> waiting = subjects.stream().filter(subject -> subject.waits()).toList();
-        LockRace race = new LockRace(
-                lone.in(scores),
-                concurrent.in(scores),
-                HandOffRace.run(bench, waiting, subject -> subject.open(server), handOffs));
+        LockRace race = new LockRace(lone.in(scores), concurrent.in(scores));
         for (S subject : subjects) {
             answer.figure("1 in flight", "cycles/s", subject.title(), race.one.of(subject))
                     .figure("64 in flight", "cycles/s", subject.title(), race.many.of(subject));
-        }
-        for (S subject : waiting) {
-            answer.figure("hand-off, p50", "microseconds", subject.title(), race.handOffs.micros(subject, 50))
-                    .figure("hand-off, p99", "microseconds", subject.title(), race.handOffs.micros(subject, 99));
         }
         return race;
     }

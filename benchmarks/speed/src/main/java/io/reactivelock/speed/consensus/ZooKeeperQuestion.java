@@ -16,8 +16,11 @@ import org.apache.zookeeper.Version;
 
 /** Measures {@link ZooKeeperSubject} on one server. */
 public final class ZooKeeperQuestion implements Question {
-    /** The share of the plan's hand-offs. */
-    private static final int HAND_OFF_DIVISOR = 4;
+    /** Returns the sentences about the server for the report. */
+    public static String serverNote() {
+        return "The server is ZooKeeper " + Version.getVersion().replaceFirst("-.*", "") + ". It writes its transaction"
+                + " log without waiting for the disk, and its JVM uses only the C1 compiler.";
+    }
 
     @Override
     public String name() {
@@ -32,11 +35,7 @@ public final class ZooKeeperQuestion implements Question {
     @Override
     public Set<Key> keys() {
         return Set.of(
-                Key.ZOOKEEPER1_VS_BARE,
-                Key.ZOOKEEPER64_VS_BARE,
-                Key.ZOOKEEPER1_VS_CURATOR,
-                Key.ZOOKEEPER64_VS_CURATOR,
-                Key.ZOOKEEPER_HANDOFF_P50_VS_CURATOR);
+                Key.ZOOKEEPER1_VS_BARE, Key.ZOOKEEPER64_VS_BARE, Key.ZOOKEEPER1_VS_CURATOR, Key.ZOOKEEPER64_VS_CURATOR);
     }
 
     @Override
@@ -48,21 +47,16 @@ public final class ZooKeeperQuestion implements Question {
     public QuestionResult answer(Bench bench) {
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
         try (ZooKeeperMember server = ZooKeeperMember.start(1, i -> Map.of()).get(0)) {
-            int handOffs = bench.plan().handOffs() / HAND_OFF_DIVISOR;
             String address = "127.0.0.1:" + server.port();
-            LockRace race = LockRace.run(
-                    bench, ZooKeeperCycle.class, List.of(ZooKeeperSubject.values()), address, handOffs, answer);
+            LockRace race =
+                    LockRace.run(bench, ZooKeeperCycle.class, List.of(ZooKeeperSubject.values()), address, answer);
             answer.value(Key.ZOOKEEPER1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
                     .value(Key.ZOOKEEPER64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE))
                     .value(Key.ZOOKEEPER1_VS_CURATOR, race.one().ratio(REACTIVE_LOCK, CURATOR))
-                    .value(Key.ZOOKEEPER64_VS_CURATOR, race.many().ratio(REACTIVE_LOCK, CURATOR))
-                    .value(Key.ZOOKEEPER_HANDOFF_P50_VS_CURATOR, race.handOffs().ratio(REACTIVE_LOCK, CURATOR, 50));
+                    .value(Key.ZOOKEEPER64_VS_CURATOR, race.many().ratio(REACTIVE_LOCK, CURATOR));
         }
         bench.progress().accept("ZooKeeper-held");
         RenewalCost.ofEachSize(RenewalCost::inZooKeeper).forEach(cost -> cost.addFigures(answer, REACTIVE_LOCK));
-        return answer.note("The server is ZooKeeper " + Version.getVersion().replaceFirst("-.*", "") + ".")
-                .note(
-                        "It writes its transaction log without waiting for the disk, and its JVM uses only the C1 compiler.")
-                .build();
+        return answer.note(serverNote()).build();
     }
 }

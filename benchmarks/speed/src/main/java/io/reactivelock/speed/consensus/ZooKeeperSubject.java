@@ -20,11 +20,6 @@ public enum ZooKeeperSubject implements ConsensusSubject {
         public MeasuredLock open(String server) {
             return new BareZooKeeper(server);
         }
-
-        @Override
-        public boolean waits() {
-            return false;
-        }
     },
     /** Curator's blocking, thread-owned {@code InterProcessMutex}, run on dedicated threads. */
     CURATOR("Curator") {
@@ -66,10 +61,5 @@ public enum ZooKeeperSubject implements ConsensusSubject {
     @Override
     public String title() {
         return title;
-    }
-
-    @Override
-    public boolean waits() {
-        return true;
     }
 }

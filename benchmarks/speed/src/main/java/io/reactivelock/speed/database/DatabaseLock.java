@@ -69,7 +69,8 @@ public enum DatabaseLock {
         this.title = title;
     }
 
-    String title() {
+    /** Returns the column in the report. */
+    public String title() {
         return title;
     }
 
@@ -80,6 +81,11 @@ public enum DatabaseLock {
      * @return the client
      */
     public abstract MeasuredLock open(String url);
+
+    /** Opens a client of Reactive Lock on JDBC. {@link #REACTIVE_LOCK} must have created the table. */
+    public static MeasuredLock reactiveLockOnJdbc(String url) {
+        return new JdbcLocks(url).reactiveLock();
+    }
 
     static ConnectionPool pool(String url) {
         ConnectionPool pool = new ConnectionPool(ConnectionPoolConfiguration.builder(ConnectionFactories.get(url))

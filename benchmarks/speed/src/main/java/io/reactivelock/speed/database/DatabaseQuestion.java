@@ -5,7 +5,6 @@ import static io.reactivelock.speed.database.DatabaseLock.REACTIVE_LOCK;
 import static io.reactivelock.speed.database.DatabaseLock.SHEDLOCK_R2DBC;
 import static io.reactivelock.speed.database.DatabaseLock.SPRING_INTEGRATION;
 
-import io.reactivelock.speed.handoff.HandOffRace;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.CpuProfiler;
 import io.reactivelock.speed.harness.Jmh;
@@ -21,13 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/**
- * The question that runs {@link DatabaseCycle}, {@link HandOffRace} and {@link Purchases} on its own PostgreSQL server.
- */
+/** The question that runs {@link DatabaseCycle} and {@link Purchases} on its own PostgreSQL server. */
 public final class DatabaseQuestion implements Question {
-    /** The share of the plan's hand-offs. It is low because a hand-off to a polling waiter takes up to 100 ms. */
-    private static final int HAND_OFF_DIVISOR = 50;
-
     /** The purchases of a turn, as a share of the plan's hand-offs. */
     private static final int PURCHASE_DIVISOR = 20;
 
@@ -53,7 +47,6 @@ public final class DatabaseQuestion implements Question {
                 Key.DATABASE8_VS_BARE,
                 Key.DATABASE8_VS_SHEDLOCK,
                 Key.DATABASE8_VS_SPRING,
-                Key.DATABASE_HANDOFF_VS_POLL,
                 Key.DATABASE_PURCHASE_VS_REDIS);
     }
 
@@ -73,7 +66,6 @@ public final class DatabaseQuestion implements Question {
             Scores eight = concurrent.in(scores);
             cycles(one, "1 in flight", answer);
             cycles(eight, "8 in flight", answer);
-            handOffs(bench, postgres, answer);
             purchases(bench, postgres, answer);
             return answer.note("The server is " + postgres.description() + ", with `fsync=off`.")
                     .value(Key.DATABASE_CPU1_VS_BARE, one.cpuRatio(REACTIVE_LOCK, BARE))
@@ -92,17 +84,6 @@ public final class DatabaseQuestion implements Question {
                     .figure("client CPU, " + metric, "µs CPU/cycle", lock.title(), scores.of(lock, CpuProfiler.CLIENT))
                     .figure("server CPU, " + metric, "µs CPU/cycle", lock.title(), scores.of(lock, CpuProfiler.SERVER));
         }
-    }
-
-    private static void handOffs(Bench bench, PostgresServer postgres, QuestionResult.Builder answer) {
-        List<DatabaseLock> locks = List.of(REACTIVE_LOCK, SPRING_INTEGRATION);
-        HandOffRace race = HandOffRace.run(
-                bench,
-                locks,
-                lock -> lock.open(postgres.r2dbcUrl()),
-                bench.plan().handOffs() / HAND_OFF_DIVISOR);
-        locks.forEach(lock -> answer.figure("hand-off, p50", "microseconds", lock.title(), race.micros(lock, 50)));
-        answer.value(Key.DATABASE_HANDOFF_VS_POLL, race.ratio(REACTIVE_LOCK, SPRING_INTEGRATION, 50));
     }
 
     private static void purchases(Bench bench, PostgresServer postgres, QuestionResult.Builder answer) {

@@ -2,8 +2,10 @@ package io.reactivelock.speed.database;
 
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.speed.subject.JdbcRivals;
 import io.reactivelock.speed.subject.MeasuredLock;
+import io.reactivelock.speed.subject.ReactiveLock;
 import io.reactivelock.speed.subject.ShedLock;
 import io.reactivelock.speed.subject.SpringIntegration;
 import io.reactivelock.speed.subject.Subject;
@@ -22,6 +24,10 @@ final class JdbcLocks {
         config.setMaximumPoolSize(DatabaseLock.CONNECTIONS);
         this.connections = new HikariDataSource(config);
         JdbcRivals.POSTGRES_TABLES.forEach(new JdbcTemplate(connections)::execute);
+    }
+
+    MeasuredLock reactiveLock() {
+        return new ReactiveLock(JdbcLockBackend.create(connections), Subject.LEASE_TIME, connections::close);
     }
 
     MeasuredLock springIntegration() {

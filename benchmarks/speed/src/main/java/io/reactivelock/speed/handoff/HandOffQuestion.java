@@ -1,55 +1,87 @@
 package io.reactivelock.speed.handoff;
 
-import static io.reactivelock.speed.subject.Subject.REACTIVE_LOCK;
-import static io.reactivelock.speed.subject.Subject.REDISSON;
-import static io.reactivelock.speed.subject.Subject.REDISSON_FAIR;
-import static io.reactivelock.speed.subject.Subject.SPRING_INTEGRATION;
-
+import io.reactivelock.speed.handoff.HandOffRace.Latencies;
+import io.reactivelock.speed.handoff.HandOffStore.Comparison;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.subject.Subject;
+import io.reactivelock.speed.harness.Ratios;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Collectors;
+import tools.jackson.databind.json.JsonMapper;
 
-/** The question that runs a {@link HandOffRace} in Redis. */
-public final class HandOffQuestion implements Question {
-    private static final List<Subject> NEEDED = List.of(REACTIVE_LOCK, REDISSON);
-
+/**
+ * The question that runs a {@link HandOffRace} in several starts of a JVM. Each figure is the median of the starts.
+ *
+ * @param store the store whose hand-offs are timed
+ */
+public record HandOffQuestion(HandOffStore store) implements Question {
     @Override
     public String name() {
-        return "hand-off";
+        return "hand-off"
+                + (store == HandOffStore.REDIS ? "" : "-" + store.name().toLowerCase(Locale.ROOT));
     }
 
     @Override
     public String title() {
-        return "Hand-off latency between two clients";
+        return "Hand-off latency between two clients of " + store.title();
     }
 
     @Override
     public Set<Key> keys() {
-        return Set.of(Key.HANDOFF_P50_VS_REDISSON, Key.HANDOFF_P99_VS_REDISSON);
+        return store.comparisons().stream().map(Comparison::key).collect(Collectors.toSet());
+    }
+
+    @Override
+    public boolean isQuick() {
+        return store == HandOffStore.REDIS;
     }
 
     @Override
     public QuestionResult answer(Bench bench) {
-        List<Subject> subjects = bench.plan().subjects(NEEDED, List.of(REDISSON_FAIR, SPRING_INTEGRATION));
-        HandOffRace race = HandOffRace.run(
-                bench,
-                subjects,
-                subject -> subject.open(bench.redis()),
-                bench.plan().handOffs());
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
-        for (double percentile : List.of(50.0, 99.0, 99.9)) {
-            String metric = "hand-off, p" + (percentile == 99.9 ? "99.9" : Math.round(percentile));
-            answer.figures(metric, "microseconds", subjects, subject -> race.micros(subject, percentile));
+        try (HandOffServer server = HandOffServer.start(store, bench.redis())) {
+            HandOffRace race = new HandOffRace(store, server.address(), bench.plan());
+            List<Latencies> starts = new ArrayList<>();
+            for (int number = 1; number <= bench.plan().sale().starts(); number++) {
+                String step = name() + "-" + number;
+                bench.progress().accept(step);
+                starts.add(race.runInNewJvm(bench.results().resolve(step + ".log")));
+                JsonMapper.shared().writeValue(bench.results().resolve("HandOff-" + store.title() + ".json"), starts);
+            }
+            QuestionResult.Builder answer = new QuestionResult.Builder(this).note(server.note());
+            reportLatencies(race, starts, answer);
+            store.comparisons().forEach(comparison -> report(comparison, starts, answer));
+            return answer.figure("starts of the JVM", "starts", HandOffStore.OURS, starts.size())
+                    .note(String.format(
+                            Locale.ROOT, "Each library was timed over %,d hand-offs in each start.", race.handOffs()))
+                    .build();
         }
-        return answer.note(String.format(
-                        "Each library was timed over %,d hand-offs in each round.",
-                        bench.plan().handOffs()))
-                .value(Key.HANDOFF_P50_VS_REDISSON, race.ratio(REACTIVE_LOCK, REDISSON, 50))
-                .value(Key.HANDOFF_P99_VS_REDISSON, race.ratio(REACTIVE_LOCK, REDISSON, 99))
-                .build();
+    }
+
+    private void reportLatencies(HandOffRace race, List<Latencies> starts, QuestionResult.Builder answer) {
+        for (Percentile percentile : Percentile.values()) {
+            if (percentile.isKnownFrom(race.handOffs())) {
+                for (Contender one : store.contenders(race.plan())) {
+                    List<Double> micros = starts.stream()
+                            .map(start -> start.of(one.title(), percentile))
+                            .toList();
+                    answer.figure(
+                            "hand-off, " + percentile.title(), "microseconds", one.title(), Ratios.median(micros));
+                }
+            }
+        }
+    }
+
+    private static void report(Comparison pair, List<Latencies> starts, QuestionResult.Builder answer) {
+        List<Double> ratios = starts.stream()
+                .map(start -> Ratios.ratio(
+                        start.of(pair.ours(), pair.percentile()), start.of(pair.rival(), pair.percentile())))
+                .toList();
+        String metric = pair.percentile().title() + ", relative to " + pair.rival();
+        answer.spread(metric, metric, pair.ours(), ratios).value(pair.key(), Ratios.median(ratios));
     }
 }

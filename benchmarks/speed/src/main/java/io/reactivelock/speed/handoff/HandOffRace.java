@@ -1,101 +1,102 @@
 package io.reactivelock.speed.handoff;
 
-import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Ratios;
-import io.reactivelock.speed.subject.MeasuredLock;
-import java.time.Duration;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.speed.harness.SpeedPlan;
+import io.reactivelock.speed.harness.SubjectJvm;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
-import org.HdrHistogram.Histogram;
+import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The {@link HandOffs} of several subjects. The subjects take turns, and each turn reverses their order. Each result is
- * the median of the rounds.
+ * The {@link HandOffs} of a store's contenders in one JVM. They take turns, and each turn reverses their order.
+ *
+ * @param store the store
+ * @param address the address of its server
+ * @param plan the size of the race
  */
-public final class HandOffRace {
+record HandOffRace(HandOffStore store, String address, SpeedPlan plan) {
     private static final int TURNS = 10;
-    private static final int WARM_UPS = 2;
 
-    private final Map<Enum<?>, List<Histogram>> rounds = new LinkedHashMap<>();
-
-    private HandOffRace() {}
-
-    /**
-     * Warms up the subjects and times their hand-offs.
-     *
-     * @param bench the environment of the run
-     * @param subjects the subjects
-     * @param client opens one client of a subject
-     * @param handOffs how many hand-offs of each subject are timed in a round
-     * @param <S> the type of the subjects
-     * @return the latencies
-     */
-    public static <S extends Enum<S>> HandOffRace run(
-            Bench bench, List<S> subjects, Function<S, MeasuredLock> client, int handOffs) {
-        return run(bench, subjects, client, handOffs, Duration.ZERO);
+    /** The result of one start: the microseconds of each contender. */
+    record Latencies(Map<String, Map<Percentile, Double>> micros) {
+        double of(String contender, Percentile percentile) {
+            return Objects.requireNonNull(
+                    Objects.requireNonNull(micros.get(contender), contender).get(percentile));
+        }
     }
 
-    /**
-     * Times hand-offs after holds of different lengths. A fixed hold would always end at the same moment of a polling
-     * waiter's pause.
-     *
-     * @param bench the environment of the run
-     * @param subjects the subjects
-     * @param client opens one client of a subject
-     * @param handOffs how many hand-offs of each subject are timed in a round
-     * @param spread the difference between the shortest and the longest hold
-     * @param <S> the type of the subjects
-     * @return the latencies
-     */
-    public static <S extends Enum<S>> HandOffRace run(
-            Bench bench, List<S> subjects, Function<S, MeasuredLock> client, int handOffs, Duration spread) {
-        Map<Enum<?>, HandOffs> all = new LinkedHashMap<>();
+    /** Reads a race, and replies with its result. Exits explicitly, because some contenders leave threads behind. */
+    public static void main(String[] args) throws IOException {
+        Thread.currentThread().setUncaughtExceptionHandler((failed, cause) -> {
+            cause.printStackTrace(System.err);
+            System.exit(1);
+        });
+        String request = new BufferedReader(new InputStreamReader(System.in, UTF_8)).readLine();
+        HandOffRace race = JsonMapper.shared().readValue(request, HandOffRace.class);
+        SubjectJvm.reply(JsonMapper.shared().writeValueAsString(race.run()));
+        System.exit(0);
+    }
+
+    Latencies runInNewJvm(Path log) {
+        try (SubjectJvm jvm = new SubjectJvm(HandOffRace.class, log)) {
+            return JsonMapper.shared()
+                    .readValue(jvm.ask(JsonMapper.shared().writeValueAsString(this)), Latencies.class);
+        }
+    }
+
+    /** Returns how many hand-offs of each contender count. */
+    int handOffs() {
+        return TURNS * perTurn();
+    }
+
+    private int perTurn() {
+        return Math.max(1, store.handOffs(plan) / TURNS);
+    }
+
+    private Latencies run() {
+        Map<Contender, HandOffs> all = new LinkedHashMap<>();
         try {
-            subjects.forEach(subject ->
-                    all.put(subject, new HandOffs("handed:" + subject, () -> client.apply(subject), spread)));
-            HandOffRace race = new HandOffRace();
-            race.time(bench, all, Math.max(1, handOffs / TURNS));
-            return race;
+            for (Contender one : store.contenders(plan)) {
+                all.put(
+                        one,
+                        new HandOffs("handed:" + all.size(), () -> one.client().apply(address), store.spread(plan)));
+            }
+            all.forEach((one, handOffs) -> handOffs.warmUp(
+                    one.polls() ? plan.warmUp().dividedBy(2) : plan.warmUp().multipliedBy(2)));
+            takeTurns(new ArrayList<>(all.values()));
+            Map<String, Map<Percentile, Double>> micros = new LinkedHashMap<>();
+            all.forEach((one, handOffs) -> micros.put(one.title(), percentiles(handOffs)));
+            return new Latencies(micros);
         } finally {
             all.values().forEach(HandOffs::close);
         }
     }
 
-    private void time(Bench bench, Map<Enum<?>, HandOffs> all, int perTurn) {
-        bench.progress().accept("HandOffs-warm-up");
-        List<HandOffs> order = new ArrayList<>(all.values());
-        order.forEach(handOffs -> handOffs.warmUp(bench.plan().warmUp().multipliedBy(WARM_UPS)));
-        order.forEach(handOffs -> handOffs.time(perTurn));
-        for (int round = 1; round <= bench.plan().rounds(); round++) {
-            bench.progress().accept("HandOffs-" + round);
-            order.forEach(HandOffs::forget);
-            for (int turn = 0; turn < TURNS; turn++) {
-                order.forEach(handOffs -> handOffs.time(perTurn));
-                Collections.reverse(order);
-            }
-            all.forEach((subject, handOffs) ->
-                    rounds.computeIfAbsent(subject, first -> new ArrayList<>()).add(handOffs.nanos()));
+    /** The first turn belongs to the warm-up. */
+    private void takeTurns(List<HandOffs> order) {
+        order.forEach(handOffs -> handOffs.time(perTurn()));
+        order.forEach(HandOffs::forget);
+        for (int turn = 0; turn < TURNS; turn++) {
+            order.forEach(handOffs -> handOffs.time(perTurn()));
+            Collections.reverse(order);
         }
     }
 
-    /** Returns a subject's latency at a percentile, in microseconds. */
-    public double micros(Enum<?> subject, double percentile) {
-        return Ratios.median(ofRounds(subject, percentile));
-    }
-
-    /** Returns the ratio of two subjects' latencies at a percentile. */
-    public double ratio(Enum<?> subject, Enum<?> other, double percentile) {
-        return Ratios.medianRatio(ofRounds(subject, percentile), ofRounds(other, percentile));
-    }
-
-    private List<Double> ofRounds(Enum<?> subject, double percentile) {
-        return Objects.requireNonNull(rounds.get(subject), subject.name()).stream()
-                .map(nanos -> nanos.getValueAtPercentile(percentile) / 1_000.0)
-                .toList();
+    private static Map<Percentile, Double> percentiles(HandOffs handOffs) {
+        Map<Percentile, Double> micros = new EnumMap<>(Percentile.class);
+        for (Percentile percentile : Percentile.values()) {
+            micros.put(percentile, handOffs.micros(percentile.percent()));
+        }
+        return micros;
     }
 }

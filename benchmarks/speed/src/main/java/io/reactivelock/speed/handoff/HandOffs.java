@@ -85,11 +85,6 @@ public final class HandOffs implements AutoCloseable {
         nanos.reset();
     }
 
-    /** Returns a copy of the recorded latencies. */
-    Histogram nanos() {
-        return nanos.copy();
-    }
-
     /** Returns the hand-off latency at a percentile, in microseconds. */
     public double micros(double percentile) {
         return nanos.getValueAtPercentile(percentile) / 1_000.0;

@@ -197,6 +197,8 @@ public enum Key {
             "Hand-off in PostgreSQL: p50 latency relative to Spring Integration, which polls every 100 ms",
             Goal.AT_MOST,
             0.33),
+    DATABASE_HANDOFF_ON_JDBC_VS_POLL(
+            "Hand-off in PostgreSQL over JDBC: p50 latency relative to Spring Integration", Goal.STATED, 0),
     DATABASE_PURCHASE_VS_REDIS(
             "Fenced write to PostgreSQL: p50 latency with the lock in PostgreSQL relative to the lock in Redis",
             Goal.STATED,
@@ -223,6 +225,8 @@ public enum Key {
             "Hand-off in MySQL: p50 latency relative to ShedLock, retried every 10 ms", Goal.STATED, 0),
     MYSQL_HANDOFF_VS_EAGER_SPRING(
             "Hand-off in MySQL: p50 latency relative to Spring Integration, polling every 10 ms", Goal.STATED, 0),
+    MYSQL_HANDOFF_ON_JDBC_VS_SPRING(
+            "Hand-off in MySQL over JDBC: p50 latency relative to Spring Integration", Goal.STATED, 0),
     MYSQL_LOCKING1_VS_PLAIN(
             "Write to MySQL, locking check, 1 connection: throughput relative to an unfenced write",
             Goal.AT_LEAST,
@@ -277,6 +281,8 @@ public enum Key {
             "Hand-off in MariaDB: p50 latency relative to ShedLock, retried every 10 ms", Goal.STATED, 0),
     MARIADB_HANDOFF_VS_EAGER_SPRING(
             "Hand-off in MariaDB: p50 latency relative to Spring Integration, polling every 10 ms", Goal.STATED, 0),
+    MARIADB_HANDOFF_ON_JDBC_VS_SPRING(
+            "Hand-off in MariaDB over JDBC: p50 latency relative to Spring Integration", Goal.STATED, 0),
     MARIADB_LOCKING1_VS_PLAIN(
             "Write to MariaDB, locking check, 1 connection: throughput relative to an unfenced write",
             Goal.AT_LEAST,

@@ -2,6 +2,7 @@ package io.reactivelock.speed.harness;
 
 import io.reactivelock.speed.subject.Subject;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,20 @@ public record QuestionResult(Question question, List<Figure> figures, Map<Key, D
         public Builder figures(String metric, String unit, List<Subject> subjects, ToDoubleFunction<Subject> value) {
             subjects.forEach(subject -> figure(metric, unit, subject.title(), value.applyAsDouble(subject)));
             return this;
+        }
+
+        /**
+         * Adds the median, the lowest and the highest of a subject's ratios.
+         *
+         * @param metric the row of the median
+         * @param prefix the start of the rows of the lowest and the highest ratio
+         * @param column the title of the subject
+         * @param starts the ratio of each start of the JVM
+         */
+        public Builder spread(String metric, String prefix, String column, List<Double> starts) {
+            return figure(metric, "ratio", column, Ratios.median(starts))
+                    .figure(prefix + ", lowest start", "ratio", column, Collections.min(starts))
+                    .figure(prefix + ", highest start", "ratio", column, Collections.max(starts));
         }
 
         /** Adds the value of a key. */

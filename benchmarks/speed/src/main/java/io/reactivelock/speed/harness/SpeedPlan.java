@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  * @param warmUp the unit in which a {@link Workload} states its warm-up
  * @param turns how many turns each subject has in a round, and in the warm-up
  * @param turn the shortest duration of a turn, which is one JMH iteration
- * @param handOffs how many hand-offs in Redis are timed for each subject in a round
+ * @param handOffs how many hand-offs in Redis are timed for each subject in a start
  * @param leases how many leases are held at a time
  * @param heldLeaseTime the lease time of the held leases
  * @param cancels how many acquires are cancelled

@@ -2,6 +2,7 @@ package io.reactivelock.speed.mysql;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;
+import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.speed.subject.JdbcRivals;
 import io.reactivelock.speed.subject.MeasuredLock;
@@ -30,7 +31,7 @@ public enum MySqlLock {
     EAGER_SPRING_INTEGRATION("Spring Integration, 10 ms");
 
     /** The default pause of {@code JdbcLockRegistry}. */
-    static final Duration PAUSE = Duration.ofMillis(100);
+    public static final Duration PAUSE = Duration.ofMillis(100);
 
     private static final Duration EAGER_PAUSE = Duration.ofMillis(10);
 
@@ -40,13 +41,16 @@ public enum MySqlLock {
         this.title = title;
     }
 
-    String title() {
+    /** Returns the column in the report. */
+    public String title() {
         return title;
     }
 
     /** Creates the tables of all subjects, each as its manual describes. */
-    static void createTables(Database database, String url) {
-        JdbcRivals.MYSQL_TABLES.forEach(database::execute);
+    public static void createTables(String url) {
+        try (Database database = new Database(url)) {
+            JdbcRivals.MYSQL_TABLES.forEach(database::execute);
+        }
         ConnectionPool pool = Database.pool(url);
         try {
             MySqlLockBackend.create(pool).createSchema().block();
@@ -56,7 +60,7 @@ public enum MySqlLock {
     }
 
     /** Opens a client with its own connections. */
-    MeasuredLock open(String url) {
+    public MeasuredLock open(String url) {
         return switch (this) {
             case REACTIVE_LOCK -> reactiveLock(url);
             case SHEDLOCK -> shedLock(url, PAUSE);
@@ -64,6 +68,12 @@ public enum MySqlLock {
             case SPRING_INTEGRATION -> springIntegration(url, PAUSE);
             case EAGER_SPRING_INTEGRATION -> springIntegration(url, EAGER_PAUSE);
         };
+    }
+
+    /** Opens a client of Reactive Lock on JDBC. */
+    public static MeasuredLock reactiveLockOnJdbc(String url) {
+        HikariDataSource connections = Database.jdbcPool(url, Database.CONNECTIONS);
+        return new ReactiveLock(JdbcLockBackend.create(connections), Subject.LEASE_TIME, connections::close);
     }
 
     private static MeasuredLock reactiveLock(String url) {

@@ -1,7 +1,5 @@
 package io.reactivelock.speed.mysql;
 
-import static io.reactivelock.speed.mysql.MySqlLock.EAGER_SHEDLOCK;
-import static io.reactivelock.speed.mysql.MySqlLock.EAGER_SPRING_INTEGRATION;
 import static io.reactivelock.speed.mysql.MySqlLock.REACTIVE_LOCK;
 import static io.reactivelock.speed.mysql.MySqlLock.SHEDLOCK;
 import static io.reactivelock.speed.mysql.MySqlLock.SPRING_INTEGRATION;
@@ -11,7 +9,6 @@ import static io.reactivelock.speed.mysql.MySqlWriteForm.ROW;
 import static io.reactivelock.speed.mysql.MySqlWriteForm.TRANSACTION;
 import static io.reactivelock.speed.mysql.MySqlWriteForm.WRITING;
 
-import io.reactivelock.speed.handoff.HandOffRace;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Jmh;
@@ -33,13 +30,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The question that runs {@link MySqlCycle}, {@link HandOffRace} and {@link MySqlWrite} on its own MySQL or MariaDB
- * server. The names of its keys start with the name of the flavour.
+ * The question that runs {@link MySqlCycle} and {@link MySqlWrite} on its own MySQL or MariaDB server. The names of its
+ * keys start with the name of the flavour.
  */
 public final class MySqlQuestion implements Question {
-    /** The share of the plan's hand-offs. It is low because a hold and a poll take up to 100 ms each. */
-    private static final int HAND_OFF_DIVISOR = 50;
-
     /** The time for which a waiter's statements are counted, in turns of the plan. */
     private static final int WAITED_TURNS = 10;
 
@@ -75,6 +69,7 @@ public final class MySqlQuestion implements Question {
     public Set<Key> keys() {
         return Arrays.stream(Key.values())
                 .filter(key -> key.name().startsWith(flavour.name() + "_"))
+                .filter(key -> !key.name().contains("_HANDOFF_"))
                 .collect(Collectors.toSet());
     }
 
@@ -102,7 +97,7 @@ public final class MySqlQuestion implements Question {
             try (Database database = new Database(url)) {
                 Statements statements = new Statements(database, url);
                 cycles(bench, statements, durable, answer);
-                handOffs(bench, statements, answer);
+                waiters(bench, statements, answer);
                 writes(bench, statements, durable, answer);
             }
             return answer.note("The server is " + server.description()
@@ -116,8 +111,8 @@ public final class MySqlQuestion implements Question {
     /** Returns the URL of a new database with the tables of all subjects. */
     private static String withTables(MySqlServer server) {
         String url = server.newDatabase().r2dbcMariadbUrl();
+        MySqlLock.createTables(url);
         try (Database database = new Database(url)) {
-            MySqlLock.createTables(database, url);
             MySqlWriteForm.createTables(database, url);
         }
         return url;
@@ -157,19 +152,11 @@ public final class MySqlQuestion implements Question {
         locks.forEach(lock -> answer.figure("free cycle", "statements", lock.title(), statements.perCycle(lock)));
     }
 
-    private void handOffs(Bench bench, Statements statements, QuestionResult.Builder answer) {
-        List<MySqlLock> locks = List.of(MySqlLock.values());
-        int count = bench.plan().handOffs() / HAND_OFF_DIVISOR;
-        HandOffRace race = HandOffRace.run(bench, locks, lock -> lock.open(statements.url()), count, MySqlLock.PAUSE);
+    private static void waiters(Bench bench, Statements statements, QuestionResult.Builder answer) {
         Duration waited = bench.plan().turn().multipliedBy(WAITED_TURNS);
-        for (MySqlLock lock : locks) {
-            answer.figure("hand-off, p50", "microseconds", lock.title(), race.micros(lock, 50))
-                    .figure("one waiter", "statements/s", lock.title(), statements.perSecondOfWaiting(lock, waited));
+        for (MySqlLock lock : MySqlLock.values()) {
+            answer.figure("one waiter", "statements/s", lock.title(), statements.perSecondOfWaiting(lock, waited));
         }
-        answer.value(key("HANDOFF_VS_SHEDLOCK"), race.ratio(REACTIVE_LOCK, SHEDLOCK, 50))
-                .value(key("HANDOFF_VS_SPRING"), race.ratio(REACTIVE_LOCK, SPRING_INTEGRATION, 50))
-                .value(key("HANDOFF_VS_EAGER_SHEDLOCK"), race.ratio(REACTIVE_LOCK, EAGER_SHEDLOCK, 50))
-                .value(key("HANDOFF_VS_EAGER_SPRING"), race.ratio(REACTIVE_LOCK, EAGER_SPRING_INTEGRATION, 50));
     }
 
     private void writes(Bench bench, Statements statements, String durable, QuestionResult.Builder answer) {

@@ -2,7 +2,6 @@ package io.reactivelock.speed.sale;
 
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Ratios;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -32,20 +31,13 @@ record SaleRates(List<SaleRun.Start> starts, Route route) {
                         answer.figure(metric + ", " + cost.title(), cost.unit(), form.title(), perSale));
         answer.figure(metric + ", JIT compiler at work", "percent of the time", form.title(), compiling(form, load));
         if (form != form.baseline()) {
-            reportSpread(metric + ", relative to Redisson", metric, form, ratios(form, form.baseline(), load), answer);
+            answer.spread(metric + ", relative to Redisson", metric, form.title(), ratios(form, form.baseline(), load));
         }
     }
 
     void reportBesideRival(SaleForm form, SaleForm rival, Load load, QuestionResult.Builder answer) {
         String metric = load.title() + ", relative to its rival";
-        reportSpread(metric, metric, form, ratios(form, rival, load), answer);
-    }
-
-    private static void reportSpread(
-            String ofMedian, String ofStarts, SaleForm form, List<Double> ratios, QuestionResult.Builder answer) {
-        answer.figure(ofMedian, "ratio", form.title(), Ratios.median(ratios))
-                .figure(ofStarts + ", lowest start", "ratio", form.title(), Collections.min(ratios))
-                .figure(ofStarts + ", highest start", "ratio", form.title(), Collections.max(ratios));
+        answer.spread(metric, metric, form.title(), ratios(form, rival, load));
     }
 
     /** Returns the sales per second. */
