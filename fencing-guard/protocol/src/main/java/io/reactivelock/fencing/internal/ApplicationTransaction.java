@@ -14,9 +14,7 @@ import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
-import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
-import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -71,14 +69,11 @@ public final class ApplicationTransaction<C> {
     private final Link<C> link;
     private final Entries entries;
     private final String what;
+    private final TransactionTurns turns = new TransactionTurns();
     private @Nullable Mono<StaleTokenException> successor;
     private volatile Gate gate;
     private volatile long lastUse = now();
     private volatile boolean mayHaveWritten;
-    private volatile @Nullable TransactionTurns turns;
-
-    /** The {@linkplain KnownTurns#moment moment} before the transaction's snapshot, if it may have one. */
-    private volatile long snapshot = Long.MAX_VALUE;
 
     /** The Context of the guard's steps. The first step builds it for all, because each change copies a Context. */
     private volatile @Nullable Context ownContext;
@@ -283,59 +278,41 @@ public final class ApplicationTransaction<C> {
      * @param owner the thread of blocking code, or null if the connection belongs to its borrower
      */
     public Mono<Void> admit(ContextView sender, UserStatement statement, boolean isAlone, @Nullable Thread owner) {
-        List<TurnState> ofSender = chain.turnsIn(sender);
-        List<TurnState> owning = owner == null ? chain.turnsIn(chain.context()) : ofSender;
-        TransactionTurns known = turns;
-        if ((known == null && ofSender.isEmpty() && owning.isEmpty())
-                || (isAlone && !needsStepAfter(statement, true))) {
+        if (isAlone && !needsStepAfter(statement, true)) {
             return Mono.empty();
         }
-        TransactionTurns own = known == null ? new TransactionTurns() : known;
-        turns = own;
-        boolean dooms = false;
+        List<TurnState> ofSender = chain.turnsIn(sender);
+        List<TurnState> owning = owner == null ? chain.turnsIn(chain.context()) : ofSender;
         try {
-            own.admit(ofSender, statement, isAlone, owner);
-            dooms = !isAlone;
-            own.admit(owning, statement, true, owner);
+            turns.admit(ofSender, owning, statement, isAlone, owner, gate);
         } catch (StaleTokenException late) {
-            if (dooms || (!isAlone && !Collections.disjoint(ofSender, owning))) {
-                gate.doom(late);
-            }
             return chain.guard().observed(Mono.error(late));
         }
-        own.sending(statement, isAlone);
-        if (!isAlone && owner != null) {
-            ofSender.forEach(TurnState::noteWatched);
-        }
-        return !isAlone && statement.needsEntry(false) && gate.failure() == null && own.mayBeBehind(ofSender, snapshot)
-                ? dooming(own.requireLatest(what, runner.dialect().keepsSnapshot(link, notes.chosenLevel())))
+        return !isAlone && turns.mayBeBehind(ofSender, statement) && gate.failure() == null
+                ? dooming(turns.requireLatest(what, runner.dialect().keepsSnapshot(link, notes.chosenLevel())))
                         .then(unlessDoomed())
                 : Mono.empty();
     }
 
     /** Notes that the transaction may have a snapshot from some moment on. */
     public void noteSnapshot(long moment) {
-        snapshot = Math.min(snapshot, moment);
+        turns.noteSnapshot(moment);
     }
 
     private void noteSnapshot(UserStatement statement) {
         if (runner.dialect().mayTakeSnapshot(statement)) {
-            noteSnapshot(KnownTurns.moment());
+            turns.noteSnapshot();
         }
     }
 
     /** Lets later turns start, because the transaction has ended. */
     public void endTurns() {
-        TransactionTurns own = turns;
-        if (own != null) {
-            own.end();
-        }
+        turns.end();
     }
 
     private Throwable noteIfUnknown(Throwable error) {
-        TransactionTurns own = turns;
-        if (own != null && error != gate.failure() && isMaybeCommitted(error)) {
-            own.noteUnknown(error);
+        if (error != gate.failure() && isMaybeCommitted(error)) {
+            turns.noteUnknown(error);
         }
         return error;
     }
@@ -433,8 +410,7 @@ public final class ApplicationTransaction<C> {
                 .flatMap(sequel -> switch (sequel) {
                     case STAY -> {
                         if (statement.ends() && !hasFailed && !statement.needsEntry(false)) {
-                            endTurns(); // the text has begun the next transaction
-                            snapshot = Long.MAX_VALUE;
+                            turns.restart(); // the text has begun the next transaction
                         }
                         yield Mono.just(true);
                     }
@@ -476,12 +452,11 @@ public final class ApplicationTransaction<C> {
     private Mono<Void> sendCommit(Mono<Void> ofDriver) {
         notes.choseLevel(null);
         Mono<Void> commit = entries.commit(link.pendingCalls().during(ofDriver));
-        TransactionTurns own = turns;
-        if (own == null) {
+        if (!turns.exist()) {
             return commit;
         }
-        own.committing();
-        return commit.doOnError(this::noteIfUnknown).doOnSuccess(done -> own.end());
+        turns.committing();
+        return commit.doOnError(this::noteIfUnknown).doOnSuccess(done -> turns.end());
     }
 
     /**
@@ -606,7 +581,7 @@ public final class ApplicationTransaction<C> {
                 .doOnError(e -> link.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
                 .onErrorComplete(runner.dialect()::isLost);
-        return turns == null ? rollBack : rollBack.doOnTerminate(this::endTurns);
+        return turns.exist() ? rollBack.doOnTerminate(turns::end) : rollBack;
     }
 
     private StaleTokenException advised(StaleTokenException stale) {

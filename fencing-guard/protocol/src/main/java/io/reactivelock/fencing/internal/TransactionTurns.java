@@ -2,17 +2,21 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.internal.turns.TurnWork;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
+import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The turns in which an application's transaction has sent statements. A transaction outside all re-entries has no such
- * object. (A19, A20)
+ * The turns in which an application's transaction has sent statements, and the age of its snapshot among their
+ * commits. (A19, A20)
  *
  * <pre>
  * a write in a turn                                      holds back
@@ -24,19 +28,64 @@ import reactor.core.publisher.Mono;
  * </pre>
  */
 final class TransactionTurns {
-    private final TurnWork work = new TurnWork(null);
+    /** Null until the first statement in a turn, which most transactions never have. */
+    private volatile @Nullable TurnWork work;
+
     private volatile boolean mayHaveWritten;
 
     /** Whether the server has said that each statement of this transaction sees the latest commits. */
     private volatile boolean readsLatest;
 
+    /** The {@linkplain KnownTurns#moment moment} before the transaction's snapshot, if it may have one. */
+    private volatile long snapshot = Long.MAX_VALUE;
+
+    /** Tells whether a turn has had a part in the transaction. */
+    boolean exist() {
+        return work != null;
+    }
+
     /**
-     * Admits a statement, or throws.
+     * Admits a statement, or throws. A refusal dooms the transaction, unless that belongs to the code around the turn.
      *
-     * @param holds whether the turns own the transaction
-     * @param owner the thread of blocking code
+     * @param ofSender the turns of the code that sends the statement
+     * @param owning the turns that own the connection
+     * @param owner the thread of blocking code, or null if the connection belongs to its borrower
      */
-    void admit(List<TurnState> turns, UserStatement statement, boolean holds, @Nullable Thread owner) {
+    void admit(
+            List<TurnState> ofSender,
+            List<TurnState> owning,
+            UserStatement statement,
+            boolean isAlone,
+            @Nullable Thread owner,
+            Gate gate) {
+        TurnWork known = work;
+        if (known == null && ofSender.isEmpty() && owning.isEmpty()) {
+            return;
+        }
+        TurnWork own = known == null ? new TurnWork(null) : known;
+        work = own;
+        boolean dooms = !Collections.disjoint(ofSender, owning);
+        try {
+            join(own, ofSender, statement, isAlone, owner);
+            dooms = true;
+            join(own, owning, statement, true, owner);
+        } catch (StaleTokenException late) {
+            if (dooms && !isAlone) {
+                gate.doom(late);
+            }
+            throw late;
+        }
+        sending(statement, isAlone);
+        if (!isAlone && owner != null) {
+            ofSender.forEach(TurnState::noteWatched);
+        }
+    }
+
+    /**
+     * @param holds whether the turns own the transaction
+     */
+    private static void join(
+            TurnWork work, List<TurnState> turns, UserStatement statement, boolean holds, @Nullable Thread owner) {
         for (TurnState turn : turns) {
             if (statement.mayWrite() && holds) {
                 work.hold(turn, owner);
@@ -48,7 +97,7 @@ final class TransactionTurns {
     }
 
     /** Notes an admitted statement, also one that the code around the turns sends. */
-    void sending(UserStatement statement, boolean isAlone) {
+    private void sending(UserStatement statement, boolean isAlone) {
         if (statement.mayWrite()) {
             mayHaveWritten = true;
         }
@@ -57,9 +106,21 @@ final class TransactionTurns {
         }
     }
 
-    /** Tells whether a snapshot from some moment may lack the commit of an earlier turn. */
-    boolean mayBeBehind(List<TurnState> turns, long snapshot) {
-        return !readsLatest && turns.stream().anyMatch(turn -> turn.followsCommitAfter(snapshot));
+    /** Notes that the transaction may have a snapshot from now on. */
+    void noteSnapshot() {
+        noteSnapshot(KnownTurns.moment());
+    }
+
+    void noteSnapshot(long moment) {
+        snapshot = Math.min(snapshot, moment);
+    }
+
+    /** Tells whether a statement of some turns may read from a snapshot that lacks the commit of an earlier turn. */
+    boolean mayBeBehind(List<TurnState> turns, UserStatement statement) {
+        return !turns.isEmpty()
+                && !readsLatest
+                && statement.needsEntry(false)
+                && turns.stream().anyMatch(turn -> turn.followsCommitAfter(snapshot));
     }
 
     /**
@@ -82,19 +143,31 @@ final class TransactionTurns {
     }
 
     void committing() {
-        if (mayHaveWritten) {
-            work.noteCommit();
+        TurnWork own = work;
+        if (own != null && mayHaveWritten) {
+            own.noteCommit();
         }
     }
 
     void noteUnknown(Throwable outcome) {
-        if (mayHaveWritten) {
-            work.noteUnknown(outcome);
+        TurnWork own = work;
+        if (own != null && mayHaveWritten) {
+            own.noteUnknown(outcome);
         }
     }
 
+    /** Lets later turns start. */
     void end() {
-        readsLatest = false;
-        work.end();
+        TurnWork own = work;
+        if (own != null) {
+            readsLatest = false;
+            own.end();
+        }
+    }
+
+    /** Ends the transaction, and goes on with the next one, which has no snapshot yet. */
+    void restart() {
+        end();
+        snapshot = Long.MAX_VALUE;
     }
 }
