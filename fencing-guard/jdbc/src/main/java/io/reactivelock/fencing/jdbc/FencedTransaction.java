@@ -184,7 +184,7 @@ final class FencedTransaction {
             }
             try {
                 await(Mono.defer(() -> OptionalSteps.then(
- protocol.locate(), () -> advancing(address + protocol.place(), mayAsk, step))));
+                        protocol.locate(), () -> advancing(address + protocol.place(), mayAsk, step))));
             } finally {
                 if (switches && !real.isClosed()) {
                     real.setAutoCommit(false);

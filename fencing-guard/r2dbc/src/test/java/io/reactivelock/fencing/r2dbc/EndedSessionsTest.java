@@ -292,8 +292,8 @@ class EndedSessionsTest extends EntryFixture {
                 .containsExactly(warning(below, "y"));
         assertThat(advisoryLocks(owner)).isEqualTo(locks);
         assertThat(above.ask("COMMIT")).isEqualTo(OK);
-        Mono<String> late =
-                blocked(open(), "SET lock_timeout = '2min'", "CALL fencing_guard3_enter('m300', 20, repeat('1', 32))");
+        Mono<String> late = blocked(
+                open(), "SET lock_timeout = '2min'", "CALL fencing_guard3_enter_2('m300', 20, repeat('1', 32))");
         owner.ask("COMMIT");
         assertThat(late.block(PATIENCE)).isEqualTo("FG001");
     }

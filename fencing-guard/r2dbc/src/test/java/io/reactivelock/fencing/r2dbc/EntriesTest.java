@@ -141,6 +141,21 @@ class EntriesTest extends EntryFixture {
         assertThat(valid.ask(enter("b", 10), "COMMIT")).isEqualTo(OK);
     }
 
+    /** The snapshot shows the same outdated version of the triggers to the entry and to the commit. */
+    @Test
+    void theCommitNoticesAChangeOfTheTriggersThatBeganBeforeTheEntry() {
+        Terminal owner = open(database.factory());
+        Terminal stale = open();
+        assertThat(owner.ask("BEGIN", "ALTER TABLE fencing_guard DISABLE TRIGGER USER"))
+                .isEqualTo(OK);
+        assertThat(stale.ask("BEGIN ISOLATION LEVEL REPEATABLE READ", ENTER, SELL))
+                .isEqualTo(OK);
+
+        assertThat(owner.ask("COMMIT", ADVANCE)).isEqualTo(OK);
+
+        assertThat(stale.ask(ENTER, "COMMIT")).isEqualTo("40001");
+    }
+
     @Test
     void aRollbackToASavepointUndoesTheEntry() {
         Terminal holder = open();
