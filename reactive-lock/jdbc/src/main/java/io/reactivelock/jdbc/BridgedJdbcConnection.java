@@ -15,7 +15,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -25,7 +24,7 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * One JDBC connection with a thread of its own. Thread-safe.
+ * One JDBC connection, whose calls run in order on the threads of a {@link CallQueue}. Thread-safe.
  *
  * <p>A close fails the pending statements at once, and the driver's connection follows when its call returns. A network
  * timeout limits that call. Aborting it would be faster, but MariaDB's driver then sends a KILL to whichever server has
@@ -43,7 +42,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     private final Source source;
     private final Connection connection;
     private final Connection driver;
-    private final Executor thread;
+    private final CallQueue calls = new CallQueue();
     private final Database database;
     private final ChangedSettings settings;
     private final Product product;
@@ -60,16 +59,10 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     private volatile @Nullable Statement running;
 
     private BridgedJdbcConnection(
-            Source source,
-            Connection connection,
-            Connection driver,
-            Executor thread,
-            Database database,
-            Duration replyTimeout)
+            Source source, Connection connection, Connection driver, Database database, Duration replyTimeout)
             throws SQLException {
         this.source = source;
         this.connection = connection;
-        this.thread = thread;
         this.database = database;
         this.settings = ChangedSettings.apply(
                 connection, database, replyTimeout.plus(AFTER_REPLY_TIMEOUT), source.mayBePooled());
@@ -86,20 +79,17 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
 
     /** Connects for each subscriber, which must not cancel. */
     static Mono<BridgedJdbcConnection> open(Source source, Database database, Duration replyTimeout) {
-        return Mono.defer(() -> {
-            Executor thread = Threads.serial();
-            return Threads.run(thread, () -> {
-                Connection connection = source.open();
-                Connection driver = connection;
-                try {
-                    driver = JdbcConnections.ofDriver(connection);
-                    return new BridgedJdbcConnection(source, connection, driver, thread, database, replyTimeout);
-                } catch (SQLException | RuntimeException e) {
-                    source.evict(connection, driver);
-                    connection.close();
-                    throw e;
-                }
-            });
+        return Threads.runAlone(() -> {
+            Connection connection = source.open();
+            Connection driver = connection;
+            try {
+                driver = JdbcConnections.ofDriver(connection);
+                return new BridgedJdbcConnection(source, connection, driver, database, replyTimeout);
+            } catch (SQLException | RuntimeException e) {
+                source.evict(connection, driver);
+                connection.close();
+                throw e;
+            }
         });
     }
 
@@ -112,9 +102,11 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         return Mono.defer(() -> {
             Sinks.One<JdbcResult> reply = Sinks.one();
             pending.add(reply);
-            Threads.run(thread, () -> send(statement))
-                    .doOnTerminate(() -> pending.remove(reply))
-                    .subscribe(reply::tryEmitValue, reply::tryEmitError);
+            calls.add(() -> {
+                Runnable signal = Threads.outcome(() -> send(statement), reply::tryEmitValue, reply::tryEmitError);
+                pending.remove(reply);
+                return signal;
+            });
             return reply.asMono();
         });
     }
@@ -137,7 +129,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
 
     @Override
     public Mono<Void> cancelRequest() {
-        return Threads.run(Threads.serial(), canceller);
+        return Threads.runAlone(canceller);
     }
 
     private @Nullable Void cancelStatement() throws SQLException {
@@ -161,7 +153,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         settings.listensTo(channel);
         Mono<String> start = Mono.fromRunnable(() -> {
             if (listening.compareAndSet(false, true)) {
-                thread.execute(this::listen);
+                calls.add(this::listen);
             }
         });
         return Optional.of(notifications
@@ -172,19 +164,21 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
                 .mergeWith(start));
     }
 
-    /** Queues itself again, so that statements get their turn. */
-    private void listen() {
+    /** Waits for notifications until another call needs the connection, and then queues itself behind that call. */
+    private @Nullable Runnable listen() {
+        if (closed.get()) {
+            return notifications::tryEmitComplete;
+        }
         try {
-            if (closed.get()) {
-                notifications.tryEmitComplete();
-                return;
-            }
-            PgJdbc.Driver.notifications(connection, LISTEN_MILLIS).forEach(notifications::tryEmitNext);
-            thread.execute(this::listen);
+            do {
+                PgJdbc.Driver.notifications(connection, LISTEN_MILLIS).forEach(notifications::tryEmitNext);
+            } while (!calls.hasWaiting());
+            calls.add(this::listen);
+            return null;
         } catch (SQLException e) {
             markUnusable();
             close().subscribe();
-            notifications.tryEmitError(new JdbcFailure(e));
+            return () -> notifications.tryEmitError(new JdbcFailure(e));
         }
     }
 
@@ -220,7 +214,8 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
                 return Mono.empty();
             }
             boolean isIdle = pending.isEmpty();
-            Mono<Void> done = Threads.<Void>run(thread, this::disconnect)
+            Mono<Void> done = Mono.<Void>create(
+                            sink -> calls.add(() -> Threads.outcome(this::disconnect, sink::success, sink::error)))
                     .doOnError(e -> LOG.debug("Could not close a database connection", e))
                     .onErrorComplete()
                     .cache();

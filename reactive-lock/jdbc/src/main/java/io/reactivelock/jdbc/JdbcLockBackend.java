@@ -47,8 +47,8 @@ import reactor.core.publisher.Mono;
  * <p>On PostgreSQL, a grant can advance the fence of a guard on the same {@code HikariDataSource}, which saves a commit.
  * It does so for a caller that names that guard, as with {@code BlockingLockClient.guard}.
  *
- * <p>Each connection blocks a thread of its own. Results arrive on Reactor's parallel scheduler; do not block it. This
- * class is thread-safe.
+ * <p>Each running call blocks a thread of the backend. Results arrive on these threads, or on Reactor's parallel
+ * scheduler; do not block them. This class is thread-safe.
  *
  * <p>See {@code docs/stores/jdbc.md}.
  */
@@ -181,7 +181,7 @@ public final class JdbcLockBackend implements LockBackend {
      */
     public Mono<Void> createSchema() {
         // The first login also starts the pool and loads the driver, which can outlast the reply timeout.
-        Mono<Void> firstLogin = Threads.run(Threads.serial(), () -> {
+        Mono<Void> firstLogin = Threads.runAlone(() -> {
             source.open().close();
             return null;
         });

@@ -9,14 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /** A statement of a lock backend, whose parameters are bound in order and are never null. */
 final class JdbcStatement implements Statement {
-    /** PostgreSQL's placeholder, which can repeat. The backend has no such text in a literal. */
-    private static final Pattern NUMBERED = Pattern.compile("\\$(\\d+)");
-
     private static final Map<Class<?>, String> ELEMENTS =
             Map.of(String[].class, "text", UUID[].class, "uuid", Long[].class, "int8");
 
@@ -84,8 +80,14 @@ final class JdbcStatement implements Statement {
                 return JdbcResult.read(script, script.execute(text), database);
             }
         }
-        try (PreparedStatement statement = prepare(connection, text)) {
-            bindAll(connection, statement);
+        PositionalSql positional = database == Database.POSTGRESQL ? PositionalSql.of(text) : null;
+        try (PreparedStatement statement = prepare(connection, positional == null ? text : positional.text())) {
+            int placeholders = (positional == null ? parameters : positional.parameters()).size();
+            for (int i = 0; i < placeholders; i++) {
+                Object value = parameters.get(
+                        positional == null ? i : positional.parameters().get(i));
+                statement.setObject(i + 1, forDriver(connection, value));
+            }
             started.accept(statement);
             boolean hasRows = statement.execute();
             return returnsKeys ? JdbcResult.keys(statement) : JdbcResult.read(statement, hasRows, database);
@@ -93,29 +95,15 @@ final class JdbcStatement implements Statement {
     }
 
     private PreparedStatement prepare(Connection connection, String text) throws SQLException {
-        if (database == Database.POSTGRESQL) {
-            return connection.prepareStatement(NUMBERED.matcher(text).replaceAll("?"));
-        }
         return returnsKeys
                 ? connection.prepareStatement(text, java.sql.Statement.RETURN_GENERATED_KEYS)
                 : connection.prepareStatement(text);
     }
 
-    private void bindAll(Connection connection, PreparedStatement statement) throws SQLException {
-        List<Object> values = database == Database.MYSQL
-                ? parameters
-                : NUMBERED.matcher(sql)
-                        .results()
-                        .map(placeholder -> parameters.get(Integer.parseInt(placeholder.group(1)) - 1))
-                        .toList();
-        for (int i = 0; i < values.size(); i++) {
-            Object value = values.get(i);
-            statement.setObject(
-                    i + 1,
-                    value instanceof Object[] elements
-                            ? connection.createArrayOf(ELEMENTS.get(value.getClass()), elements)
-                            : value);
-        }
+    private static Object forDriver(Connection connection, Object value) throws SQLException {
+        return value instanceof Object[] elements
+                ? connection.createArrayOf(ELEMENTS.get(value.getClass()), elements)
+                : value;
     }
 
     @Override
