@@ -57,7 +57,7 @@ class ShortcutsTest {
 
     @Test
     void aUsualSaleCallsNoGeneralProcedure() {
-        drop(procedures("REGEXP '^fencing_guard_(change|enter|enter_2|hold|leave)$'"));
+        drop(procedures("REGEXP '^fencing_guard_(change|change_2|enter|enter_2|hold|leave)$'"));
         Shop shop = Shop.of(database);
 
         shop.sell(locks);

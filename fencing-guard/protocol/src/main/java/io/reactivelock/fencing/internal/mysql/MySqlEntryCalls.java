@@ -60,10 +60,10 @@ final class MySqlEntryCalls {
                 : fences.generations()
                         .send(
                                 link,
-                                () -> either(
-                                        isUsual,
-                                        () -> sql.advanceOneAndEnter(tokens, steps),
-                                        () -> sql.advanceAndEnter(tokens, due, steps)),
+                                () -> link.send(
+                                        isUsual
+                                                ? sql.advanceOneAndEnter(tokens, steps)
+                                                : sql.advanceAndEnter(tokens, due, steps)),
                                 ofAllReleases);
         return call.doOnNext(fences::reportEnded).onErrorMap(this::ofCheck).then();
     }

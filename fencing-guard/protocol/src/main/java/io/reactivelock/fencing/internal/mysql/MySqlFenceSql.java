@@ -38,6 +38,9 @@ final class MySqlFenceSql {
             + READ_ONLY + "', COALESCE(MAX(CONCAT(token, '@', LOWER(HEX(holder)))), SPACE(0)))"
             + " FROM fencing_guard WHERE resource = UNHEX(?)";
 
+    /** The steps of a call that advances a fence, and enters nothing. */
+    private static final String ONLY_ADVANCE = "'advance', ";
+
     private final int lockSeconds;
     private final int idleSeconds;
 
@@ -70,15 +73,15 @@ final class MySqlFenceSql {
         String name = MySqlArguments.resource(resource, token);
         return new FenceCall(
                 "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
-                UNLIMITED + "CALL fencing_guard_advance_3(UNHEX(?), ?, UNHEX(?), ?, ?)",
+                UNLIMITED + "CALL fencing_guard_enter_one(UNHEX(?), ?, UNHEX(?), " + ONLY_ADVANCE + "?, ?)",
                 0,
                 List.of(name, token.value(), holder(token), lockSeconds, graceMillis));
     }
 
-    /** Returns a call with the same parameters for a procedure of the first generation. */
+    /** Returns a call with the same parameters for a procedure of the first generation, which takes no steps. */
     static FenceCall ofFirstGeneration(FenceCall call, String procedure) {
-        String text = "CALL " + procedure + call.sql().substring(call.sql().indexOf('('));
-        return new FenceCall(call.what(), text, 0, call.parameters());
+        String arguments = call.sql().substring(call.sql().indexOf('(')).replace(ONLY_ADVANCE, "");
+        return new FenceCall(call.what(), "CALL " + procedure + arguments, 0, call.parameters());
     }
 
     /**
@@ -159,7 +162,7 @@ final class MySqlFenceSql {
         return UNLIMITED + "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + fromSteps(steps);
     }
 
-    /** Returns the shortcut for {@link #advanceAndEnter}, for one lease and steps that include "compare". */
+    /** Returns the cheaper form of {@link #advanceAndEnter}, for one lease and steps that include "compare". */
     String advanceOneAndEnter(SortedMap<String, FencingToken> one, String steps) {
         return UNLIMITED + "CALL fencing_guard_enter_one(" + lease(one) + fromSteps(steps);
     }
