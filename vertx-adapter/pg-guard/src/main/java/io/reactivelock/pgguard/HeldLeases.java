@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.shared.internal.TurnLossCause;
 import io.reactivelock.vertx.VertxLease;
 import io.vertx.core.Future;
 import java.time.Duration;
@@ -29,6 +30,11 @@ final class HeldLeases implements Leases {
         Held plus(int more) {
             return works + more == 0 ? null : new Held(remaining, loss, works + more);
         }
+
+        /** Tells whether only a re-entry of this lease is lost. Its turn then refuses its writes. */
+        boolean outlasts(LeaseLostException lost) {
+            return lost.getCause() instanceof TurnLossCause && !remaining.get().isZero();
+        }
     }
 
     /** Registers the lease while the work runs. */
@@ -46,7 +52,7 @@ final class HeldLeases implements Leases {
      */
     void stopWrites(LeaseLostException lost) {
         Held entry = held.get(lost.loss().token().holder());
-        if (entry != null) {
+        if (entry != null && !entry.outlasts(lost)) {
             entry.loss().tryEmitValue(lost);
         }
     }

@@ -3,6 +3,7 @@ package io.reactivelock.pgguard;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -121,6 +122,36 @@ class VertxFencingGuardTest {
                                         locks.within(outer), request, inner -> Future.succeededFuture())))));
 
         assertThat(database.number("SELECT sold FROM sales")).isEqualTo(100);
+    }
+
+    @Test
+    void theLossOfAReentryStopsNoWriteOfItsOuterLease() { // A16, B7
+        VertxLockClient locks = VertxLockClient.create(vertx, InMemoryLockBackend.create());
+        LockRequest request = LockRequest.of(Database.resource())
+                .leaseTime(Duration.ofHours(1))
+                .waitTime(Database.PATIENCE);
+        Promise<Void> begun = Promise.promise();
+        Promise<Void> ofDetached = Promise.promise();
+        Promise<Void> slowWork = Promise.promise();
+        Function<VertxLease, Future<Void>> leavesACallBehind = turn -> {
+            guard.withLock(locks.within(turn), request, inner -> {
+                        begun.complete();
+                        return slowWork.future();
+                    })
+                    .onComplete(ofDetached);
+            return begun.future();
+        };
+
+        Future<Long> written = guard.withLock(
+                locks,
+                request,
+                outer -> guard.withLock(locks.within(outer), request, leavesACallBehind)
+                        .compose(returned -> ofDetached.future().otherwiseEmpty())
+                        .compose(lost -> guard.update(outer.name(), outer.token(), DELETE_NONE, Tuple.tuple()))
+                        .onComplete(done -> slowWork.complete()));
+
+        assertThat(await(written)).isZero();
+        assertThat(failure(ofDetached.future())).isInstanceOf(LeaseLostException.class);
     }
 
     @Test
