@@ -23,7 +23,8 @@
 -- A lean batch has several commands, and declares only their own keys. It ends before the first command that needs more
 -- than the fast path, so its reply can have fewer lines. The client repeats the rest with all keys.
 --
--- This file is the fast path: it takes and releases an uncontended lock, and passes all other cases to lock-rules.lua.
+-- This file is the fast path: it takes and releases an uncontended lock, and confirms a hand-off of one token, because
+-- the new holder's work waits for that. It passes all other cases to lock-rules.lua.
 -- Every string, table and function costs server time, so the fast path recognises its cases by lengths and offsets.
 -- Redis has no loadfile: RedisScript replaces each call of it with the file's text, as a function.
 
@@ -53,6 +54,9 @@ for i = 1, count do
       and (not value and '-...' or size == 20 and value < time and match(value, '^[0-9]+(%-...)$'))
     if released_by and not try('PSETEX', key, expiry, time .. released_by .. command).err then
       reply = time
+    elseif (size == 43 or size == 44) and expiry and time and #command == 23 and find(value, command, 21, true) == 21
+      and (tonumber(try('PTTL', key)) or 0) > sub(command, 17) * 1000 and not try('PSETEX', key, expiry, value).err then
+      reply = sub(value, 1, 16) .. (size == 44 and ' 1 1' or '') -- the holder's running lease keeps its token
     elseif count > 1 and #keys == count then
       return table.concat(commands, '\n', 1, i - 1)
     else

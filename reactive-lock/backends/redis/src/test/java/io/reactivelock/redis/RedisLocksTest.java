@@ -87,6 +87,8 @@ class RedisLocksTest {
         assertThat(token(get(fixture.backend.tryAcquire(longer)))).isEqualTo(token);
         assertThat(token(get(fixture.backend.enqueue(longer, RedisFixture.CHECK))))
                 .isEqualTo(token);
+        AcquireCommand beyondTheFastPath = new AcquireCommand("a", holder, Duration.ofHours(1), 0, 2);
+        assertThat(token(get(fixture.backend.tryAcquire(beyondTheFastPath)))).isEqualTo(token);
 
         assertThat(fixture.stored("a").token()).isEqualTo(token);
         assertThat(fixture.leaseLeft("a")).isGreaterThan(LEASE.toMillis());

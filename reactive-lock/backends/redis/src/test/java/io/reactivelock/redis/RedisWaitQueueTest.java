@@ -17,6 +17,7 @@ import io.lettuce.core.KillArgs;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
@@ -27,6 +28,7 @@ import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -190,6 +192,39 @@ class RedisWaitQueueTest {
 
         assertThat(handOff.grant().leaseTime()).isEqualTo(Duration.ofMillis(300));
         assertThat(fixture.leaseLeft("a")).isLessThanOrEqualTo(300);
+    }
+
+    @Test
+    @DisplayName(
+            "F3: an attempt extends a running claim and reports other waiters, but revives no claim that has ended")
+    void confirmsOnlyARunningClaim() {
+        Duration claim = Duration.ofMinutes(1);
+        Duration lease = Duration.ofHours(1);
+        RedisLockBackend patient = fixture.backend.claimTime(claim);
+        Function<Holder, AttemptResult> ask =
+                holder -> get(patient.enqueue(new AcquireCommand("a", holder, lease, 0, 1), claim));
+        Holder owner = holder();
+        Holder first = holder();
+        Holder late = holder();
+        Holder last = holder();
+        assertThat(ask.apply(owner)).isInstanceOf(Granted.class);
+        for (Holder waiter : List.of(first, late, last)) {
+            assertThat(ask.apply(waiter)).isInstanceOf(Queued.class);
+        }
+
+        fixture.release("a", owner);
+        long handed = fixture.stored("a").token();
+        assertThat(ask.apply(first)).isEqualTo(new Granted(handed, 1, true, lease));
+        assertThat(fixture.leaseLeft("a")).isGreaterThan(claim.toMillis());
+
+        fixture.release("a", first);
+        fixture.expire("a");
+        assertThat(ask.apply(late)).isInstanceOf(Queued.class);
+        assertThat(fixture.stored("a").holder()).isEqualTo(last);
+
+        fixture.release("a", last);
+        handed = fixture.stored("a").token();
+        assertThat(ask.apply(late)).isEqualTo(new Granted(handed, 1, false, lease));
     }
 
     @Test
