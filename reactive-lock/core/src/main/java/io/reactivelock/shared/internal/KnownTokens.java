@@ -105,11 +105,14 @@ public final class KnownTokens {
         /** Returns false if the former subject was collected, because another entry may have replaced this one. */
         synchronized boolean moveTo(FencingToken own) {
             Object former = anchor.get();
-            if (former != null && !anchor.refersTo(own)) {
-                anchor = new Anchor(own, this);
+            try {
+                if (former != null && !anchor.refersTo(own)) {
+                    anchor = new Anchor(own, this);
+                }
+                return former != null;
+            } finally {
+                Reference.reachabilityFence(former);
             }
-            Reference.reachabilityFence(former);
-            return former != null;
         }
 
         synchronized void add(Object fact) {
