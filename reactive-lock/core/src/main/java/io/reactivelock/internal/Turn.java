@@ -46,6 +46,9 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     /** Whether this waiter has arrived from within an emission of the stream before it. */
     boolean isConsumer;
 
+    /** Whether this single try has run out of time behind a running turn, and may be a parallel branch. */
+    boolean givesWay;
+
     /** Whether this turn, or one inside it, has advanced or checked a fence. */
     boolean hasMetFence;
 
@@ -120,7 +123,12 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     @Override
     void onDue(long now) {
         String obstacle = turns.withdraw(this);
-        if (obstacle != null) {
+        if (obstacle != null && givesWay) {
+            runtime.signalThreads.run(() -> {
+                turns.warnOfSkip(obstacle);
+                skip();
+            });
+        } else if (obstacle != null) {
             runtime.signalThreads.run(() ->
                     fail(new LockTimeoutException(source.request.name(), source.request.waitTime(), null, obstacle)));
         }

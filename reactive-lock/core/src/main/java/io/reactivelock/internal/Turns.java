@@ -183,6 +183,7 @@ final class Turns {
             return "an earlier re-entry of this holder has a write or a transaction that has not ended; commit or roll"
                     + " back before a re-entry returns, and do not wait for another branch inside its transaction";
         }
+        turn.givesWay = turn.isSingleTry() && !turn.isConsumer;
         return level.running.hasEmitted
                 ? "held by a stream of this holder, which has re-entered it and has not ended; " + Turn.COLLECT_FIRST
                 : "held by another branch of this holder, which has re-entered it; a branch must not wait for one that"
@@ -276,6 +277,11 @@ final class Turns {
             }
         }
         run(signals);
+    }
+
+    /** The try may have come from a stream's consumer on another thread, whose work must not vanish without a sign. */
+    void warnOfSkip(String obstacle) {
+        LOG.warn("A try has waited in vain, and skips its work. Lock '{}' is {}", grant.name(), obstacle);
     }
 
     private void run(List<Runnable> signals) {

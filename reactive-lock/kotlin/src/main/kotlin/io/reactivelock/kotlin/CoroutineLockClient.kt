@@ -12,7 +12,6 @@ import kotlinx.coroutines.CoroutineStart
 import kotlinx.coroutines.ExperimentalCoroutinesApi
 import kotlinx.coroutines.Job
 import kotlinx.coroutines.NonCancellable
-import kotlinx.coroutines.channels.ProducerScope
 import kotlinx.coroutines.coroutineScope
 import kotlinx.coroutines.currentCoroutineContext
 import kotlinx.coroutines.flow.Flow
@@ -171,12 +170,6 @@ private class CollectedTurn(
     /** The flow is suspended while its collector runs, so nothing runs in parallel. */
     private fun isCollector(job: Job) = job === caller || scope in path(job)
 
-    /** Operators such as `buffer` collect the flow in a producer, and run their own collector beside it. */
-    private fun isBehindChannel(job: Job): Boolean {
-        val (producer, around) = path(scope).zipWithNext().firstOrNull { it.first is ProducerScope<*> } ?: return false
-        return hasEmitted && around in path(job) && producer !in path(job)
-    }
-
     companion object {
         /** The turns below each outer lease, the innermost last. */
         private val RUNNING = ConcurrentHashMap<Lease, List<CollectedTurn>>()
@@ -185,14 +178,6 @@ private class CollectedTurn(
         private fun path(job: Job): Sequence<Job> = generateSequence(job) { it.parent }
 
         /** Returns the lease that a job re-enters in place of that of its context, or null if it collects no flow. */
-        fun inPlaceOf(outer: Lease, job: Job): Lease? {
-            val running = RUNNING[outer] ?: return null
-            val collected = running.lastOrNull { it.isCollector(job) }
-            check(running.takeLastWhile { it !== collected }.none { it.isBehindChannel(job) }) {
-                "lock '${outer.name()}' is held by a flow that runs beside its collector, so they would wait for each" +
-                    " other; collect the flow without buffer or flowOn, or call toList first"
-            }
-            return collected?.lease
-        }
+        fun inPlaceOf(outer: Lease, job: Job): Lease? = RUNNING[outer]?.lastOrNull { it.isCollector(job) }?.lease
     }
 }

@@ -104,12 +104,29 @@ class CoroutineLockClientTest {
     }
 
     @Test
-    @DisplayName("A22: a collector that runs beside its flow fails at once")
-    fun aCollectorBehindABufferFails() = runBlocking<Unit> {
+    @DisplayName("A22: a collector that runs beside its flow waits for the end of that flow")
+    fun aCollectorBehindABufferWaits() = runBlocking<Unit> {
+        val again = request.waitTime(Duration.ofMinutes(1)).reentrant()
+        val slow = flow {
+            emit(1)
+            repeat(10) { yield() }
+            emit(2)
+        }
+        val booked = mutableListOf<Int>()
+        locks.withLock(again) {
+            locks.withLockMany(again) { slow }.buffer().collect { line -> locks.withLock(again) { booked += line } }
+        }
+        assertThat(booked).containsExactly(1, 2)
+    }
+
+    @Test
+    @DisplayName("A22: the collector of a flow that outgrows its buffer learns the remedy")
+    fun aCollectorBehindAFullBufferFails() = runBlocking<Unit> {
         val again = request.waitTime(Duration.ofMinutes(1)).reentrant()
         val lines = locks.withLockMany(again) { (1..1_000).asFlow() }.buffer()
-        val end = runCatching { locks.withLock(again) { lines.collect { locks.tryWithLock(again) { "booked" } } } }
-        assertThat(end.exceptionOrNull()).hasMessageContaining("without buffer")
+        val impatient = again.waitTime(Duration.ofMillis(1))
+        val end = runCatching { locks.withLock(again) { lines.collect { locks.withLock(impatient) { "booked" } } } }
+        assertThat(end.exceptionOrNull()).hasMessageContaining("collect the stream")
     }
 
     @Test

@@ -250,6 +250,23 @@ class ReentryTest {
     }
 
     @Test
+    void behindAStreamThatStaysOpenAParallelTrySkipsAndItsConsumerFails() { // A22
+        Lease outer = outer();
+        CompletableFuture<@Nullable Long> consumer =
+                start(locks.withLockMany(AGAIN, stream -> Flux.just(1).concatWith(Flux.never()))
+                        .concatMap(line -> locks.tryAcquire(AGAIN.waitTime(ofSeconds(10))))
+                        .count()
+                        .contextWrite(outer::putInto));
+        CompletableFuture<@Nullable Lease> branch =
+                start(locks.tryAcquire(AGAIN).contextWrite(outer::putInto));
+
+        time.advanceTimeBy(ofSeconds(10));
+
+        assertThat(branch).isCompletedWithValue(null);
+        assertThatThrownBy(() -> consumer.getNow(null)).hasMessageContaining("collect the stream");
+    }
+
+    @Test
     void anEndedStreamDoesNotKeepTheOuterLeaseReachable() { // C9
         WeakReference<Lease> forgotten = afterAStream();
 
