@@ -94,7 +94,9 @@ class SchemaGapsTest {
 
     @Test
     void refusesTheReleasedSchemaUnderTheSwitchUntilItIsUpgraded() throws IOException { // E13
-        database.execute(SWITCH);
+        // The definer may not call the switch, like an administrator whose rights come from a role.
+        String definer = MYSQL.server().newUser(database, "SELECT").username();
+        MYSQL.server().rootIn(database).execute(SWITCH.replace("CREATE", "CREATE DEFINER = '" + definer + "'@'%'"));
 
         for (Runnable call : List.<Runnable>of(
                 () -> guard.verifySchema().block(PATIENCE),
