@@ -183,8 +183,7 @@ final class FencedTransaction {
                 real.setAutoCommit(true);
             }
             try {
-                await(Mono.defer(() -> OptionalSteps.then(
-                        protocol.locate(), () -> advancing(address + protocol.place(), mayAsk, step))));
+                await(protocol.locate().then(Mono.defer(() -> advancing(address + protocol.place(), mayAsk, step))));
             } finally {
                 if (switches && !real.isClosed()) {
                     real.setAutoCommit(false);
@@ -220,10 +219,9 @@ final class FencedTransaction {
     /** Prepares a statement inside the transaction. It queues behind an entry that the protocol has not waited for. */
     void before(UserStatement statement, boolean isReadOnly) throws SQLException {
         boolean rollsBack = statement.isOnly(StatementKind.ROLLBACK);
-        await(Mono.defer(() -> {
-            Mono<Void> drained = OptionalSteps.then(protocol.before(statement, isReadOnly), session::drained);
-            return rollsBack ? drained : OptionalSteps.then(drained, protocol::unlessDoomed);
-        }));
+        await(Mono.defer(() -> protocol.before(statement, isReadOnly))
+                .then(session.drained())
+                .then(rollsBack ? Mono.empty() : protocol.unlessDoomed()));
     }
 
     @Nullable
