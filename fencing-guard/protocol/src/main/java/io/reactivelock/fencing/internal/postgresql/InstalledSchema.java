@@ -104,6 +104,7 @@ final class InstalledSchema {
             HAVING NOT pg_catalog.count(*) = 0""");
 
     private static final String NO_RIGHT = "42501";
+    private static final String ABORTED = "25P02";
 
     private final SqlPool<?> pool;
     private final PreparedCalls calls;
@@ -111,6 +112,8 @@ final class InstalledSchema {
 
     /** Whether a session has found the schema of an earlier release. Its routines also exist in today's schema. */
     private volatile boolean isOutdated;
+
+    private volatile boolean hasAsked;
 
     InstalledSchema(SqlPool<?> pool, PreparedCalls calls) {
         this.pool = pool;
@@ -135,7 +138,17 @@ final class InstalledSchema {
                                 + " disabled trigger. Run createSchema() or its SQL script, and restart");
                     }
                 })
-                .map(Reply::text);
+                .map(Reply::text)
+                .doOnSuccess(found -> hasAsked = true);
+    }
+
+    /** Asks once, because a missing routine would abort the transaction. A failed transaction enters nothing. */
+    Mono<Void> learnVersion(Link<?> link) {
+        return hasAsked
+                ? Mono.empty()
+                : locate(link)
+                        .onErrorComplete(e -> ABORTED.equals(pool.state(e)))
+                        .then();
     }
 
     /** Notes that the script of this release has run. */
