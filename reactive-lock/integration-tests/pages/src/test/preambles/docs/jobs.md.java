@@ -1,10 +1,15 @@
 import io.r2dbc.spi.Connection;
 import io.reactivelock.*;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.recipes.*;
 import io.reactivelock.spring.*;
+import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
+import javax.sql.DataSource;
 import org.reactivestreams.Publisher;
 import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.Disposable;
@@ -18,6 +23,8 @@ abstract class Preamble {
     R2dbcFencingGuard guard;
 
     abstract Mono<Void> saveReport(Connection connection);
+
+    abstract int writeReport(DataSource fenced) throws SQLException;
 
     abstract Publisher<Receipt> bill(FencingToken term);
 

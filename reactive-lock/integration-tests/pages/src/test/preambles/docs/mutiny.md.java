@@ -1,14 +1,20 @@
 import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.redis.RedisLockBackend;
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.subscription.Cancellable;
+import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.http.HttpServerResponse;
 import io.vertx.mutiny.sqlclient.SqlConnection;
 
 abstract class Preamble {
     MutinyLockClient locks;
     MutinyFencingGuard guard;
     Order order;
+
+    abstract Uni<Integer> sell(String sku);
 
     abstract Uni<Receipt> charge(Order order);
 
