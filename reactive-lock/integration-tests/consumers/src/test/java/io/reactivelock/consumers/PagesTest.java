@@ -24,18 +24,22 @@ import org.junit.jupiter.api.TestFactory;
 @DisplayName("The project that a page shows")
 class PagesTest {
     private static final String VERTX = "page-vertx";
+    private static final String MUTINY = "page-mutiny";
     private static final String KOTLIN = "page-locks";
     private static final String RELOCATED = "page-first-readme";
 
     @BeforeAll
     static void resolve() throws IOException, MavenInvocationException {
         UserProjects.write(VERTX, Page.read("docs/vertx.md").block("xml", "vertx-adapter-pg-guard"));
+        UserProjects.write(MUTINY, Page.read("docs/mutiny.md").block("xml", "fencing-guard-mutiny"));
         UserProjects.write(KOTLIN, Page.read("docs/locks.md").block("xml", "reactive-lock-kotlin"));
         UserProjects.writePomWithoutBom(RELOCATED, "vertx-adapter-mutiny", "reactive-lock-redis");
         for (SpringProject project : SpringProject.ALL) {
             project.write();
         }
-        UserProjects.resolve("pages", projects());
+        // Mutiny's bindings bring vertx-codegen in a patch version of their own, so only the run judges that project.
+        UserProjects.resolve(
+                "pages", Stream.concat(projects().stream(), Stream.of(MUTINY)).toList());
     }
 
     @TestFactory
@@ -51,15 +55,24 @@ class PagesTest {
     @Test
     @DisplayName("runs with Vert.x")
     void runsWithVertx() throws Exception {
-        String program = Page.read("docs/vertx.md").block("java", "void main(");
+        assertThat(runShop("docs/vertx.md", VERTX)).contains("Sold: 1\n");
+    }
+
+    @Test
+    @DisplayName("runs with Vert.x and Mutiny")
+    void runsWithMutiny() throws Exception {
+        assertThat(runShop("docs/mutiny.md", MUTINY)).contains("Sold: 1\n");
+    }
+
+    private static String runShop(String page, String project) throws Exception {
+        String program = Page.read(page).block("java", "void main(");
         program =
                 Page.replace(program, "redis://localhost", RedisServer.shared().uri());
         program = Page.replace(
                 program,
                 "postgresql://postgres:secret@localhost/postgres",
                 PostgresServer.shared().r2dbcUrl().replace("r2dbc:", ""));
-
-        assertThat(Program.of(VERTX).source("Shop.java", program).run("Shop")).contains("Sold: 1\n");
+        return Program.of(project).source("Shop.java", program).run("Shop");
     }
 
     @Test
