@@ -7,6 +7,7 @@ import io.reactivelock.LockTimeoutException;
 import io.reactivelock.shared.internal.TurnState;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
@@ -46,6 +47,9 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     /** Whether this waiter has arrived from within an emission of the stream before it. */
     boolean isConsumer;
 
+    /** The number of elements that the stream before this waiter had emitted at its arrival. */
+    long emittedAtArrival = -1;
+
     /** Whether this single try has run out of time behind a running turn, and may be a parallel branch. */
     boolean givesWay;
 
@@ -58,6 +62,10 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     volatile boolean isLent;
     volatile boolean hasEmitted;
     private volatile boolean isWatched;
+
+    // The elements of this turn's stream, and its consumer's demand for them
+    final AtomicLong emitted = new AtomicLong();
+    final AtomicLong demanded = new AtomicLong();
 
     /** Lets the stream of this turn go on without demand. */
     volatile Runnable readAhead = () -> {};
@@ -98,6 +106,12 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
 
     boolean isSingleTry() {
         return source.singleTry;
+    }
+
+    /** Tells whether the stream of this turn has waited for demand ever since a waiter has arrived. */
+    boolean hasStalledFor(Turn waiter) {
+        long count = emitted.get();
+        return count > 0 && count == waiter.emittedAtArrival && count >= demanded.get();
     }
 
     @Override

@@ -122,16 +122,22 @@ final class Turns {
         }
     }
 
-    /** The request may come from the stream's consumer, and then each would wait for the other. (A22) */
+    /**
+     * The request may come from the stream's consumer, and then each would wait for the other. A parallel branch must
+     * not make the stream work without demand, so only a request from within an emission does that. (A22)
+     */
     private void placeBehindStream(Turn turn, Turn stream, Level level, List<Runnable> signals) {
         turn.isConsumer = stream.emitter == Thread.currentThread();
+        turn.emittedAtArrival = stream.emitted.get();
         if (stream.isFull && turn.isConsumer) {
             refuse(turn, signals, turn::failBehindStream);
             return;
         }
         level.servesConsumer |= turn.isSingleTry();
         level.waiting.add(turn);
-        signals.add(stream.readAhead);
+        if (turn.isConsumer) {
+            signals.add(stream.readAhead);
+        }
     }
 
     private void start(Turn turn, Level level, List<Runnable> signals) {
@@ -183,7 +189,7 @@ final class Turns {
             return "an earlier re-entry of this holder has a write or a transaction that has not ended; commit or roll"
                     + " back before a re-entry returns, and do not wait for another branch inside its transaction";
         }
-        turn.givesWay = turn.isSingleTry() && !turn.isConsumer;
+        turn.givesWay = turn.isSingleTry() && !turn.isConsumer && !level.running.hasStalledFor(turn);
         return level.running.hasEmitted
                 ? "held by a stream of this holder, which has re-entered it and has not ended; " + Turn.COLLECT_FIRST
                 : "held by another branch of this holder, which has re-entered it; a branch must not wait for one that"
@@ -267,13 +273,6 @@ final class Turns {
                     level.waiting.remove(waiter);
                     refuse(waiter, signals, waiter::failBehindStream);
                 }
-            }
-            if (!level.waiting.isEmpty()) {
-                signals.add(() -> LOG.warn(
-                        "Lock '{}' is held by a stream of this holder that is far ahead of its consumer. If the waiting"
-                                + " request comes from that consumer, it will time out; {}",
-                        grant.name(),
-                        Turn.COLLECT_FIRST));
             }
         }
         run(signals);

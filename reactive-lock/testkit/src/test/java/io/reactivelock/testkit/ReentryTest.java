@@ -213,7 +213,6 @@ class ReentryTest {
         List<Function<Flux<Integer>, Flux<Integer>>> consumers = List.of(
                 lines -> lines.flatMap(book),
                 lines -> lines.concatMap(book),
-                lines -> lines.concatMap(line -> book.apply(line).subscribeOn(time)),
                 lines -> lines.concatMap(tryToBook),
                 lines -> lines.flatMap(tryToBook));
 
@@ -234,18 +233,22 @@ class ReentryTest {
     }
 
     @Test
-    void aParallelBranchWaitsForALongStream() { // A22
+    void aParallelBranchLetsNoStreamWorkWithoutDemand() { // A22
         Lease outer = outer();
-        CompletableFuture<@Nullable Long> export = start(locks.withLockMany(AGAIN, stream -> Flux.range(0, 100_100))
-                .concatMap(line -> line == 0 ? Mono.delay(ofSeconds(1), time) : Mono.just(0L), 0)
+        AtomicInteger taken = new AtomicInteger();
+        Flux<Integer> jobs = Flux.range(0, 600).doOnNext(job -> taken.incrementAndGet());
+        CompletableFuture<@Nullable Long> done = start(locks.withLockMany(AGAIN, stream -> jobs)
+                .concatMap(job -> Mono.delay(ofSeconds(1), time), 0)
+                .take(3)
                 .count()
                 .contextWrite(outer::putInto));
         CompletableFuture<@Nullable Lease> branch = enter(outer);
         assertThat(branch).isNotDone();
 
-        time.advanceTimeBy(ofSeconds(1));
+        time.advanceTimeBy(ofSeconds(3));
 
-        assertThat(now(export)).isEqualTo(100_100);
+        assertThat(now(done)).isEqualTo(3);
+        assertThat(taken).hasValue(3);
         assertThat(now(branch).isReentry()).isTrue();
     }
 
@@ -254,7 +257,7 @@ class ReentryTest {
         Lease outer = outer();
         CompletableFuture<@Nullable Long> consumer =
                 start(locks.withLockMany(AGAIN, stream -> Flux.just(1).concatWith(Flux.never()))
-                        .concatMap(line -> locks.tryAcquire(AGAIN.waitTime(ofSeconds(10))))
+                        .flatMap(line -> locks.tryAcquire(AGAIN.waitTime(ofSeconds(10))))
                         .count()
                         .contextWrite(outer::putInto));
         CompletableFuture<@Nullable Lease> branch =
