@@ -73,6 +73,14 @@ public interface Dialect {
     /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
     Mono<String> locate(Link<?> link);
 
+    /**
+     * Learns which routines the schema has, ahead of an entry that no {@link #locate} of this guard may have preceded.
+     * A dialect that can repeat a call after a missing routine need not ask.
+     */
+    default Mono<Void> learnVersion(Link<?> link) {
+        return Mono.empty();
+    }
+
     /** Returns a statement of the guard that names the schema of its tables and routines. */
     String qualified(String sql, String schema);
 

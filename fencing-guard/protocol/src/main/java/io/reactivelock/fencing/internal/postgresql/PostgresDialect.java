@@ -255,6 +255,11 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
+    public Mono<Void> learnVersion(Link<?> link) {
+        return schema.learnVersion(link);
+    }
+
+    @Override
     public String qualified(String sql, String schema) {
         return qualified.of(schema).of(sql);
     }
