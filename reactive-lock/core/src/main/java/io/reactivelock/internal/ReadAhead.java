@@ -1,7 +1,6 @@
 package io.reactivelock.internal;
 
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import org.reactivestreams.Subscription;
 import reactor.core.publisher.BaseSubscriber;
 import reactor.core.publisher.Flux;
@@ -12,15 +11,13 @@ import reactor.util.context.Context;
 
 /**
  * The stream of a re-entry on its way to its consumer. A consumer that re-enters the same lock waits for the end of the
- * stream, and the stream waits for its demand. No Context shows who consumes, so any request that arrives after the
- * first element lets the stream read ahead of the demand and end. Until then, the demand passes unchanged. (A22)
+ * stream, and the stream waits for its demand. A request that arrives from within an emission therefore lets the
+ * stream read ahead of the demand and end. Until then, the demand passes unchanged. (A22)
  */
 final class ReadAhead<T> extends BaseSubscriber<T> {
     private final Turn turn;
     private final FluxSink<T> sink;
     private final AtomicBoolean isAhead = new AtomicBoolean();
-    private final AtomicLong demanded = new AtomicLong();
-    private long received;
 
     private ReadAhead(Turn turn, FluxSink<T> sink) {
         this.turn = turn;
@@ -50,7 +47,7 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
     }
 
     private void demand(long n) {
-        demanded.accumulateAndGet(n, Operators::addCap);
+        turn.demanded.accumulateAndGet(n, Operators::addCap);
         request(n);
     }
 
@@ -66,7 +63,7 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
         turn.emitter = Thread.currentThread();
         sink.next(value);
         turn.emitter = null;
-        if (++received - demanded.get() > Turn.MOST_READ_AHEAD && !turn.isFull) {
+        if (turn.emitted.incrementAndGet() - turn.demanded.get() > Turn.MOST_READ_AHEAD && !turn.isFull) {
             turn.turns.overflow(turn);
         }
     }

@@ -45,7 +45,8 @@ class PreviousSchemaTest extends EntryFixture {
         guard.withLock(
                         locks,
                         request("outer"),
-                        outer -> guard.lockAndWrite(locks, request("inner"), connection -> Database.run(connection, SELL))
+                        outer -> guard.lockAndWrite(
+                                        locks, request("inner"), connection -> Database.run(connection, SELL))
                                 .then(sell(checked)))
                 .block(PATIENCE);
 
