@@ -149,7 +149,11 @@ public final class ApplicationTransaction<C> {
         String known = notes.schema() != null ? notes.schema() : schemas.of(link.session());
         if (known != null) {
             found(known);
-            return Mono.empty();
+            // The guards of one pool share their schemas, so another one may have asked this session.
+            Mono<Void> question = runner.dialect().learnVersion(link);
+            return OptionalSteps.isNothing(question)
+                    ? question
+                    : own(question.onErrorMap(e -> runner.dialect().own(what, Stage.OPEN, e)));
         }
         Mono<String> ofSession =
                 runner.dialect().locate(link).onErrorMap(e -> runner.dialect().own(what, Stage.OPEN, e));
@@ -431,7 +435,7 @@ public final class ApplicationTransaction<C> {
 
     /** Checks the leases inside a transaction that something else commits next. */
     public Mono<Void> check() {
-        return own(Mono.defer(entries::check));
+        return own(Mono.defer(() -> OptionalSteps.then(runner.dialect().learnVersion(link), entries::check)));
     }
 
     /** Revokes the gate, waits for the running requests, checks and commits. A failure rolls back. */

@@ -245,8 +245,8 @@ final class PostgresFences implements Fences {
             GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
         return write.afterOpen(transaction -> {
             Link<?> link = transaction.link();
-            return link.limit(
-                    entries(link, write.what(), others, new SessionNotes()).check());
+            Entries entries = entries(link, write.what(), others, new SessionNotes());
+            return dialect.learnVersion(link).then(link.limit(Mono.defer(entries::check)));
         });
     }
 
