@@ -270,6 +270,20 @@ class ReentryTest {
     }
 
     @Test
+    void aConsumerThatTriesAfterItsEmissionFailsInsteadOfSkipping() { // A22
+        Mono<Integer> tryToBook = locks.tryWithLock(AGAIN, lease -> Mono.just(1));
+        CompletableFuture<@Nullable Long> booked = consume(
+                Flux.range(0, 600),
+                lines -> lines.concatMap(line -> Mono.delay(ofSeconds(1), time).then(tryToBook)));
+
+        time.advanceTimeBy(AGAIN.waitTime().plusSeconds(2));
+
+        assertThatThrownBy(() -> booked.getNow(null))
+                .hasCauseInstanceOf(LockTimeoutException.class)
+                .hasMessageContaining("collect the stream");
+    }
+
+    @Test
     void anEndedStreamDoesNotKeepTheOuterLeaseReachable() { // C9
         WeakReference<Lease> forgotten = afterAStream();
 
