@@ -5,15 +5,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.PostgresServer;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -49,16 +55,24 @@ class BareDriverTest {
         Object run(Connection connection) throws SQLException;
     }
 
+    private interface Use {
+        void accept(Statement statement) throws SQLException;
+    }
+
     @AfterEach
     void close() {
         locks.close().block(PATIENCE);
     }
 
     private static DataSource fenced(DataSource bare) throws SQLException {
+        return guard(bare).dataSource();
+    }
+
+    private static JdbcFencingGuard guard(DataSource bare) throws SQLException {
         JdbcFencingGuard guard =
                 JdbcFencingGuard.create(bare, FencingGuardOptions.defaults().replyTimeout(PATIENCE));
         guard.createSchema();
-        return guard.dataSource();
+        return guard;
     }
 
     private static Object run(DataSource source, Program program) throws SQLException {
@@ -111,6 +125,17 @@ class BareDriverTest {
                         }))
                         .isEqualTo(10L);
             }
+        }
+
+        @Test
+        void aResultOfTheMetadataLeadsBackToItsConnection() throws SQLException {
+            Object isSame = shared(bare, connection -> {
+                try (Statement statement = connection.getMetaData().getSchemas().getStatement()) {
+                    return statement.getConnection().equals(connection);
+                }
+            });
+
+            assertThat(isSame).isEqualTo(true);
         }
 
         @Test
@@ -201,6 +226,101 @@ class BareDriverTest {
             });
 
             assertThat(answers.toString()).contains("true");
+        }
+
+        @ParameterizedTest
+        @CsvSource({"SELECT id FROM sale, -2147483648", "SELECT id FROM sale, 0", "SELECT abs(id) FROM sale, 0"})
+        void aStatementEndsItsOwnStreamWhenItRunsAgain(String query, int nextFetchSize) throws SQLException {
+            Object rows = shared(source("mysql"), connection -> {
+                try (Statement statement = connection.createStatement()) {
+                    statement.closeOnCompletion();
+                    statement.setFetchSize(Integer.MIN_VALUE);
+                    statement.executeQuery(query).next();
+                    statement.setFetchSize(nextFetchSize);
+                    return statement.executeUpdate("UPDATE sale SET id = id + 10");
+                }
+            });
+
+            assertThat(rows).isEqualTo(3);
+        }
+
+        @Test
+        void keepsAFetchSizeAboveTheLimitOfRows() throws SQLException {
+            Object seen = shared(likeConnectorJ8(DataSource.class, source("mysql")), connection -> {
+                try (Statement statement = connection.createStatement()) {
+                    statement.setFetchSize(100);
+                    statement.setMaxRows(2);
+                    int rows = statement.executeUpdate("UPDATE sale SET id = id + 10");
+                    return List.of(rows, statement.getFetchSize(), statement.getMaxRows());
+                }
+            });
+
+            assertThat(seen).isEqualTo(List.of(3, 100, 2));
+        }
+
+        /** Adds the rule that a fetch size must not exceed the limit of rows, which the newest driver has dropped. */
+        private static <T> T likeConnectorJ8(Class<T> type, Object target) {
+            InvocationHandler handler = (self, method, arguments) -> {
+                if (method.getName().equals("setFetchSize")
+                        && target instanceof Statement statement
+                        && statement.getMaxRows() > 0
+                        && (int) arguments[0] > statement.getMaxRows()) {
+                    throw new SQLException("Illegal value for setFetchSize().");
+                }
+                try {
+                    Object value = method.invoke(target, arguments);
+                    Class<?> next = method.getReturnType();
+                    return next == Connection.class || next == Statement.class ? likeConnectorJ8(next, value) : value;
+                } catch (InvocationTargetException e) {
+                    throw e.getTargetException();
+                }
+            };
+            return type.cast(
+                    Proxy.newProxyInstance(BareDriverTest.class.getClassLoader(), new Class<?>[] {type}, handler));
+        }
+
+        @Test
+        void refusesAStaleWriteThatEndsTheStreamOfItsStatement() throws SQLException {
+            assertStale(
+                    statement -> {
+                        statement.setFetchSize(Integer.MIN_VALUE);
+                        statement.executeQuery("SELECT id FROM sale").next();
+                    },
+                    statement -> statement.executeUpdate("DELETE FROM sale"));
+        }
+
+        @Test
+        void refusesAStaleBatchThatTheDriverHasKeptAfterAFailure() throws SQLException {
+            assertStale(
+                    statement -> {
+                        statement.execute("SELECT 1");
+                        statement.addBatch("DELETE FROM sale");
+                        statement.getConnection().setReadOnly(true);
+                        assertThatThrownBy(statement::executeBatch).hasMessageContaining("Connection is read-only");
+                        statement.getConnection().setReadOnly(false);
+                    },
+                    Statement::executeBatch);
+        }
+
+        /** Lets a later holder advance between two uses of one statement of Connector/J. */
+        private void assertStale(Use whileValid, Use whileStale) throws SQLException {
+            DataSource bare = source("mysql");
+            JdbcFencingGuard guard = guard(bare);
+
+            blocking.runWithLock(request, lease -> {
+                try (Connection connection = guard.dataSource().getConnection();
+                        Statement statement = connection.createStatement()) {
+                    whileValid.accept(statement);
+                    FencingToken later = new FencingToken(lease.token().value() + 1, new Holder(7, 7));
+                    guard.advance(lease.name(), later).block(PATIENCE);
+
+                    assertThatThrownBy(() -> whileStale.accept(statement))
+                            .hasCauseInstanceOf(StaleTokenException.class);
+                }
+            });
+
+            assertThat(new JdbcTemplate(bare).queryForObject("SELECT count(*) FROM sale", Long.class))
+                    .isEqualTo(3);
         }
 
         @Test
