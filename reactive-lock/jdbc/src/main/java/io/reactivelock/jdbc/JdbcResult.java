@@ -35,8 +35,10 @@ record JdbcResult(Flux<Segment> segments) implements Result {
         return new JdbcResult(Flux.fromIterable(segments));
     }
 
+    /** Only a statement that has matched a row has a key. Galera can repeat a statement, and the repeat can miss. */
     static JdbcResult keys(Statement statement) throws SQLException {
-        return new JdbcResult(Flux.fromIterable(rows(statement.getGeneratedKeys())));
+        return new JdbcResult(
+                statement.getUpdateCount() > 0 ? Flux.fromIterable(rows(statement.getGeneratedKeys())) : Flux.empty());
     }
 
     private static List<Segment> rows(ResultSet rows) throws SQLException {

@@ -13,6 +13,8 @@ import io.r2dbc.spi.Statement;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.drivers.BridgedConnection;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.List;
 
 /**
@@ -22,6 +24,8 @@ import java.util.List;
  *
  * <p>The servers return a token in different ways. MariaDB has {@code RETURNING}, but only for an insert. MySQL puts
  * the argument of {@code LAST_INSERT_ID} into its reply, but r2dbc-mariadb rejects it after an insert that updated.
+ * MariaDB does the same for an update, which saves nearly half of a grant's work. Only the drivers for JDBC read that
+ * value there, because those for R2DBC append {@code RETURNING}.
  */
 final class FreeLockCalls {
     /** A read-only server gets no name, and so fails the statement. */
@@ -48,7 +52,7 @@ final class FreeLockCalls {
     private static final String MYSQL_INSERT = INSERT + "LAST_INSERT_ID(" + NOW + "), token + ?)"
             + " ON DUPLICATE KEY UPDATE token = token + LAST_INSERT_ID(0)";
 
-    private static final String MYSQL_UPDATE = "UPDATE reactive_lock"
+    private static final String UPDATE = "UPDATE reactive_lock"
             + " SET token = LAST_INSERT_ID(GREATEST(token + tokens, " + NOW + ")), tokens = 1, holder = ?, client = ?,"
             + " released = NULLIF(released, ?), held_until = " + NOW + " + ?"
             + " WHERE name = ? AND held_until <= " + NOW + " AND queued = served AND " + WRITABLE;
@@ -70,7 +74,7 @@ final class FreeLockCalls {
     /**
      * Returns a call that grants a {@linkplain #isUsual usual} command and emits the token, or else emits 0 or no row.
      *
-     * @param hasRow the guess whether the lock has a row; on MySQL, a wrong guess misses
+     * @param hasRow the guess whether the lock has a row; a wrong guess can miss
      */
     static MySqlCall<Long> take(AcquireCommand command, byte[] client, boolean hasRow) {
         return new MySqlCall<Long>(
@@ -95,11 +99,12 @@ final class FreeLockCalls {
         byte[] name = bytes(command.name());
         byte[] holder = bytes(command.holder());
         Long lease = 1_000 * millis(command.leaseTime());
-        if (MySqlValues.isMariaDb(connection)) {
+        boolean updatesOnJdbc = hasRow && PooledConnections.bare(connection) instanceof BridgedConnection;
+        if (!updatesOnJdbc && MySqlValues.isMariaDb(connection)) {
             return bound(connection, MARIADB_TAKE, List.of(name, holder, client, lease, holder, lease));
         }
         Statement statement = hasRow
-                ? bound(connection, MYSQL_UPDATE, List.of(holder, client, holder, lease, name))
+                ? bound(connection, UPDATE, List.of(holder, client, holder, lease, name))
                 : bound(connection, MYSQL_INSERT, List.of(name, holder, client, lease));
         return statement.returnGeneratedValues(INSERT_ID);
     }
