@@ -2,15 +2,19 @@ package io.reactivelock.speed.sale;
 
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.testservers.RedisServer;
+import java.sql.Connection;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.Supplier;
 import java.util.logging.LogManager;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
 /**
- * A program that runs the sales of each form while {@code benchmarks/speed/instructions} counts PostgreSQL's
- * instructions. Before and after the measured sales, each session logs its memory contexts, where callgrind writes its
- * count. For each form, the program prints the number of sales, the process ids of the sessions, and the titles of
- * the form and its baseline.
+ * A program that runs the sales of each form while {@code benchmarks/speed/instructions} counts the database's
+ * instructions. Before and after the measured sales, it sets a mark, where callgrind writes its count: each session of
+ * PostgreSQL logs its memory contexts, and MySQL lists its privileges. For each form, the program prints the number of
+ * sales, the ids of the sessions, and the titles of the form and its baseline.
  */
 public final class CountedSales {
     /** Long enough that the drivers have prepared their statements, and the server has chosen its generic plans. */
@@ -18,39 +22,70 @@ public final class CountedSales {
 
     private static final int SALES = 10 * Items.COUNT;
 
+    /** InnoDB changes its rows in place, so its count varies less from sale to sale. */
+    private static final int SALES_ON_MYSQL = 3 * Items.COUNT;
+
     private CountedSales() {}
 
     /**
      * Runs the sales.
      *
-     * @param args the R2DBC URL of an empty PostgreSQL, version 14 or newer, and optionally the names of some forms
+     * @param args the name of a {@link Product}, the R2DBC URL of an empty database, and optionally the names of some
+     *     forms; PostgreSQL must have version 14 or newer
      */
     public static void main(String[] args) {
         LogManager.getLogManager().reset();
+        Product product = Product.valueOf(args[0]);
         List<SaleForm> named =
-                Arrays.stream(args).skip(1).map(SaleForm::valueOf).toList();
+                Arrays.stream(args).skip(2).map(SaleForm::valueOf).toList();
         try (RedisServer redis = RedisServer.start()) {
-            Servers servers = new Servers(Product.POSTGRESQL, args[0], redis.uri());
+            Servers servers = new Servers(product, args[1], redis.uri());
             Items.createSchema(servers);
-            for (SaleForm form : named.isEmpty() ? Product.POSTGRESQL.forms() : SaleForm.withBaselines(named)) {
-                measure(form, servers);
+            for (SaleForm form : named.isEmpty() ? product.forms() : SaleForm.withBaselines(named)) {
+                if (product == Product.POSTGRESQL) {
+                    measureOnPostgres(form, servers);
+                } else {
+                    measureOnMySql(form, servers);
+                }
             }
         }
     }
 
-    private static void measure(SaleForm form, Servers servers) {
+    private static void measureOnPostgres(SaleForm form, Servers servers) {
         // The free space in a row's page decides how many old versions each statement visits.
         servers.jdbc().execute(Items.WITHOUT_TRIGGERS + "TRUNCATE item, fencing_guard");
+        measure(form, servers, SALES, () -> markSessions(servers));
+    }
+
+    /** One connection sets both marks, because the count includes each session, and so would include a login. */
+    private static void measureOnMySql(SaleForm form, Servers servers) {
+        servers.jdbc().execute((Connection connection) -> {
+            JdbcTemplate marker = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+            measure(form, servers, SALES_ON_MYSQL, () -> markServer(marker));
+            return form;
+        });
+    }
+
+    private static void measure(SaleForm form, Servers servers, int sales, Supplier<List<Integer>> mark) {
         try (Shop shop = new Shop(form, servers)) {
             shop.sell(Load.IN_TURN, WARM_UP);
-            List<Integer> sessions = markSessions(servers);
-            shop.sell(Load.IN_TURN, SALES);
-            if (!markSessions(servers).equals(sessions)) {
+            List<Integer> sessions = mark.get();
+            shop.sell(Load.IN_TURN, sales);
+            if (!mark.get().equals(sessions)) {
                 throw new BenchmarkException(form + " opened or closed a connection during the count.");
             }
-            System.out.println("measured " + SALES + " " + sessions + " " + form.title() + " / "
+            System.out.println("measured " + sales + " " + sessions + " " + form.title() + " / "
                     + form.baseline().title());
         }
+    }
+
+    /** Two marks keep the query for the sessions out of the count. */
+    private static List<Integer> markServer(JdbcTemplate marker) {
+        marker.execute("SHOW PRIVILEGES");
+        List<Integer> sessions =
+                marker.query("SELECT ID FROM information_schema.PROCESSLIST ORDER BY 1", (row, index) -> row.getInt(1));
+        marker.execute("SHOW PRIVILEGES");
+        return sessions;
     }
 
     private static List<Integer> markSessions(Servers servers) {
