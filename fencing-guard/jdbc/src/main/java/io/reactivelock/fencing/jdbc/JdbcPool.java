@@ -10,6 +10,7 @@ import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import io.reactivelock.sql.internal.pools.OutsidePool;
 import io.reactivelock.sql.internal.pools.PlainSources;
 import java.io.EOFException;
@@ -104,7 +105,7 @@ final class JdbcPool implements SqlPool<JdbcSession> {
 
     private Mono<SqlSession<JdbcSession>> open(Executor threads, Call<Connection> connect) {
         return JdbcCalls.on(threads, () -> {
-            Connection connection = connect.run();
+            Connection connection = JdbcConnections.finishSetUp(source, connect.run());
             try {
                 FencedConnection.dismissInside(connection);
                 ownPlace = place(connection);

@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -70,7 +71,7 @@ final class LazyDatabase {
     Mono<Database> find() {
         return Mono.fromSupplier(found::get)
                 .switchIfEmpty(JdbcCalls.on(borrowers, () -> {
-                            try (Connection connection = source.getConnection()) {
+                            try (Connection connection = JdbcConnections.finishSetUp(source, source.getConnection())) {
                                 return of(connection);
                             }
                         })

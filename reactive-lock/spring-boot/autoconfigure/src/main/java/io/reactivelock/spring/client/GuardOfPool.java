@@ -4,7 +4,9 @@ import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.pools.DataSourcePostProcessor;
 import io.reactivelock.spring.internal.pools.PoolFence;
+import io.reactivelock.spring.internal.pools.PoolProxy;
 import io.reactivelock.spring.internal.pools.PoolState;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -47,7 +49,9 @@ final class GuardOfPool {
         if (bean == null) {
             return;
         }
-        try (Connection connection = bean.getConnection()) {
+        // The pool takes a question for the product for a statement, and rolls back at the close.
+        DataSource pool = bean instanceof PoolProxy proxy ? (DataSource) proxy.getWrappedObject() : bean;
+        try (Connection connection = JdbcConnections.finishSetUp(pool, bean.getConnection())) {
             if (!JdbcFencingGuard.supports(connection)) {
                 absence = new StartupException(
                         "The fencing guard requires PostgreSQL, MySQL or MariaDB, but the DataSource is for "

@@ -70,6 +70,13 @@ public final class JdbcDrivers {
                         .orElse(false);
     }
 
+    /** Tells whether a session of PostgreSQL has an open transaction that has not failed. It sends nothing. */
+    public static boolean isInPostgresTransaction(Connection own) {
+        return DriverParts.TRANSACTION_STATE
+                .reach(own, () -> PgJdbcInternals.isInTransaction(own))
+                .orElse(false);
+    }
+
     private static String lowerCase(@Nullable String text) {
         return String.valueOf(text).toLowerCase(Locale.ROOT);
     }

@@ -14,9 +14,14 @@ import org.jspecify.annotations.Nullable;
 final class PgJdbcInternals implements JdbcDriver {
     private static final ForeignType CONNECTIONS = named("org.postgresql.core.BaseConnection");
     private static final ForeignMember PROCESS_ID = method(CONNECTIONS, "getBackendPID");
+    private static final ForeignMember TRANSACTION = method(CONNECTIONS, "getTransactionState");
     private static final ForeignMember EXECUTOR = method(CONNECTIONS, "getQueryExecutor");
     private static final ForeignMember STREAM = field(named("org.postgresql.core.QueryExecutorBase"), "pgStream");
     private static final ForeignMember SOCKET = method(named("org.postgresql.core.PGStream"), "getSocket");
+
+    static boolean isInTransaction(Connection own) throws ReflectiveOperationException {
+        return CONNECTIONS.isInstance(own) && String.valueOf(TRANSACTION.of(own)).equals("OPEN");
+    }
 
     @Override
     public ForeignType connections() {

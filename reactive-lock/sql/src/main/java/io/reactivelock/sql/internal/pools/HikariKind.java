@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class HikariKind implements PoolKind {
     private static final String PACKAGE = "com.zaxxer.hikari.";
     private static final ForeignType POOLS = named("com.zaxxer.hikari.HikariDataSource");
+    private static final List<Class<?>> VISIBLE = POOLS.visibleFrom(HikariKind.class);
 
     @Override
     public List<String> packages() {
@@ -48,12 +49,18 @@ final class HikariKind implements PoolKind {
 
     @Override
     public Optional<PoolTwin> twin(DataSource source) throws SQLException {
-        for (Class<?> type : POOLS.visibleFrom(HikariKind.class)) {
+        for (Class<?> type : VISIBLE) {
             if (source.isWrapperFor(type)) {
                 return Optional.of(new RenewedTwin(source));
             }
         }
         return Optional.empty();
+    }
+
+    /** A subclass may begin a transaction on purpose, as for the {@code SET LOCAL} of a tenant. */
+    @Override
+    public boolean leavesSetUpOpen(DataSource source) {
+        return VISIBLE.contains(source.getClass()) && Twin.of(source).sendsWithoutAutoCommit();
     }
 
     /**
@@ -142,6 +149,13 @@ final class HikariKind implements PoolKind {
         @Override
         public Optional<DataSource> poolWithSameTables() {
             return pool.getClass() == HikariDataSource.class ? Optional.of(pool) : Optional.empty();
+        }
+
+        boolean sendsWithoutAutoCommit() {
+            return !pool.isAutoCommit()
+                    && (pool.getSchema() != null
+                            || pool.getConnectionInitSql() != null
+                            || pool.getConnectionTestQuery() != null);
         }
 
         Connection logIn() throws SQLException {

@@ -3,7 +3,9 @@ package io.reactivelock.sql.internal.pools;
 import io.reactivelock.shared.internal.HiddenPart;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Optional;
 import javax.sql.DataSource;
 import reactor.util.Logger;
@@ -19,7 +21,48 @@ import reactor.util.Loggers;
 public final class JdbcConnections {
     private static final Logger LOG = Loggers.getLogger(JdbcConnections.class);
 
+    /** The limit for each reply while a pool's transaction is committed, as HikariCP's default for its own test. */
+    private static final int SET_UP_MILLIS = 5000;
+
     private JdbcConnections() {}
+
+    /**
+     * Commits the transaction in which a pool has set up or tested a connection to PostgreSQL, as the first commit of any
+     * borrower would. A rollback would undo the schema and the settings of the session for all later borrowers, and a
+     * holder cannot advance inside that transaction. A transaction that has written stays open. (E5)
+     *
+     * @param lent a connection that the source has just lent, which a failure closes
+     * @return that connection
+     */
+    public static Connection finishSetUp(DataSource source, Connection lent) throws SQLException {
+        if (!KnownPools.leaveSetUpOpen(source)) {
+            return lent;
+        }
+        try {
+            if (JdbcDrivers.isInPostgresTransaction(ofDriver(lent))) {
+                commitUnlessWritten(lent);
+            }
+            return lent;
+        } catch (SQLException | RuntimeException e) {
+            try (lent) {
+                throw e;
+            }
+        }
+    }
+
+    private static void commitUnlessWritten(Connection lent) throws SQLException {
+        int ownLimit = lent.getNetworkTimeout();
+        lent.setNetworkTimeout(Runnable::run, SET_UP_MILLIS);
+        boolean hasWritten;
+        try (Statement question = lent.createStatement();
+                ResultSet answer = question.executeQuery("SELECT pg_catalog.txid_current_if_assigned() IS NOT NULL")) {
+            hasWritten = !answer.next() || answer.getBoolean(1);
+        }
+        if (!hasWritten) {
+            lent.commit();
+        }
+        lent.setNetworkTimeout(Runnable::run, ownLimit);
+    }
 
     /** Returns the driver's connection, which stays the same for each borrower. */
     public static Connection ofDriver(Connection handle) throws SQLException {

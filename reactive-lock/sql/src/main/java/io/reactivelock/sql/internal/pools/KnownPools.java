@@ -74,6 +74,15 @@ final class KnownPools {
         return Optional.empty();
     }
 
+    static boolean leaveSetUpOpen(DataSource source) {
+        for (PoolKind kind : ALL) {
+            if (kind.leavesSetUpOpen(source)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     static Optional<PoolTwin> twin(DataSource source) throws SQLException {
         for (PoolKind kind : ALL) {
             Optional<PoolTwin> twin = kind.twin(source);

@@ -46,6 +46,14 @@ interface PoolKind {
         return Optional.empty();
     }
 
+    /**
+     * Tells whether a source is itself a pool of this kind that leaves its own statements uncommitted on the connections
+     * that it lends. This method does not block.
+     */
+    default boolean leavesSetUpOpen(DataSource source) {
+        return false;
+    }
+
     /** The step after the end of the driver's connection. */
     @FunctionalInterface
     interface Eviction {

@@ -260,6 +260,7 @@ final class JdbcPoolFence extends PoolFence {
 
     /** A rejected question fails a holder. Any other borrower gets its connection as it would without this library. */
     private GuardAccess query(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
+        JdbcConnections.finishSetUp(source, connection);
         JdbcQuestions questions = questions();
         try {
             return questions.access(connection, isShared);

@@ -1,0 +1,90 @@
+package io.reactivelock.fencing.jdbc;
+
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Without auto-commit, HikariCP lends a connection inside the transaction of its own statements. (E5) */
+@Tag("nightly")
+class PoolSetUpTest {
+    private final Database database = Database.shared();
+    private final String resource = UUID.randomUUID().toString();
+    private final String insert = "INSERT INTO log (resource) VALUES ('" + resource + "') RETURNING resource";
+    private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
+    private final HikariDataSource pool = new HikariDataSource();
+    private final JdbcFencingGuard guard = JdbcFencingGuard.create(pool);
+
+    PoolSetUpTest() {
+        pool.setDataSource(Driver.POSTGRESQL.connections(database, database.host(), database.port(), Map.of()));
+        pool.setAutoCommit(false);
+        pool.setMaximumPoolSize(1);
+    }
+
+    @AfterEach
+    void close() {
+        locks.close().block(PATIENCE);
+        pool.close();
+    }
+
+    @Test
+    void letsAHolderWriteWithTheSettingsOfThePool() throws SQLException {
+        pool.setConnectionInitSql("SET application_name = 'till'");
+
+        writeUnderLock();
+
+        assertThat(rows()).isOne();
+        assertThat(setting()).isEqualTo("till");
+    }
+
+    @Test
+    void keepsTheSettingsOfThePoolThroughACallOfTheGuard() throws SQLException {
+        pool.setConnectionInitSql("SET application_name = 'till'");
+
+        guard.verifySchema();
+
+        assertThat(setting()).isEqualTo("till");
+    }
+
+    @Test
+    void commitsNoTransactionThatHasWritten() {
+        pool.setConnectionInitSql(insert);
+
+        assertThatThrownBy(this::writeUnderLock).hasMessageContaining("the transaction began before the lock");
+
+        assertThat(rows()).isZero();
+    }
+
+    private void writeUnderLock() throws SQLException {
+        BlockingLockClient.create(locks).runWithLock(LockRequest.of(resource).leaseTime(Duration.ofHours(1)), lease -> {
+            try (Connection connection = guard.dataSource().getConnection()) {
+                assertThat(PoolOfOne.ask(connection, insert)).isEqualTo(resource);
+                connection.commit();
+            }
+        });
+    }
+
+    private long rows() {
+        return database.number("SELECT count(*) FROM log WHERE resource = '" + resource + "'");
+    }
+
+    private String setting() throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            return PoolOfOne.ask(connection, "SHOW application_name");
+        }
+    }
+}
