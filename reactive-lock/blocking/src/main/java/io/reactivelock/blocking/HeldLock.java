@@ -8,6 +8,7 @@ import io.reactivelock.blocking.internal.Callers;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.StaleTokenException;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Optional;
@@ -195,8 +196,20 @@ public final class HeldLock implements AutoCloseable {
             if (link instanceof SQLException && link.getCause() instanceof FencingException cause) {
                 return cause;
             }
+            if (link.getCause() instanceof StaleTokenException stale && isOfMapper(link)) {
+                return stale;
+            }
         }
         return null;
+    }
+
+    /**
+     * A query throws its refusal directly, and Hibernate's generators and MyBatis wrap that. An application that wraps
+     * it keeps its own error.
+     */
+    private static boolean isOfMapper(Throwable wrapper) {
+        String type = wrapper.getClass().getName();
+        return type.startsWith("org.hibernate.") || type.startsWith("org.apache.ibatis.");
     }
 
     private void release() {

@@ -28,7 +28,8 @@ record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements Data
 
     @Override
     public Connection limit(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
-        return PoolWait.borrow(guard.lazyDatabase().knownOrAssumed(), () -> JdbcConnections.finishSetUp(pool, borrow.run()));
+        return PoolWait.borrow(
+                guard.lazyDatabase().knownOrAssumed(), () -> JdbcConnections.finishSetUp(pool, borrow.run()));
     }
 
     @Override

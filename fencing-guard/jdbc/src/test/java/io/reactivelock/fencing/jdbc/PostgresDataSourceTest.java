@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import javax.sql.DataSource;
+import org.hibernate.HibernateException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -71,6 +72,20 @@ class PostgresDataSourceTest extends DataSourceContract {
                 }))
                 .isInstanceOf(StaleTokenException.class);
         assertThat(amount()).isOne();
+    }
+
+    /** Hibernate wraps each failure of a table generator in this way. */
+    @Test
+    void findsTheRefusalOfAQueryInsideAnErrorOfHibernate() {
+        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
+                    overtake(lease);
+                    try (Connection connection = fenced.getConnection()) {
+                        PoolOfOne.ask(connection, "SELECT 1");
+                    } catch (StaleTokenException e) {
+                        throw new HibernateException("Error performing isolated work", e);
+                    }
+                }))
+                .isInstanceOf(StaleTokenException.class);
     }
 
     @Test

@@ -20,7 +20,8 @@ final class PgJdbcInternals implements JdbcDriver {
     private static final ForeignMember SOCKET = method(named("org.postgresql.core.PGStream"), "getSocket");
 
     static boolean isInTransaction(Connection own) throws ReflectiveOperationException {
-        return CONNECTIONS.isInstance(own) && String.valueOf(TRANSACTION.of(own)).equals("OPEN");
+        return CONNECTIONS.isInstance(own)
+                && String.valueOf(TRANSACTION.of(own)).equals("OPEN");
     }
 
     @Override
