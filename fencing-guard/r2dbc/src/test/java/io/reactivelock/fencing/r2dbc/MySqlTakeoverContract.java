@@ -113,6 +113,22 @@ public abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardData
 
     @Test
     @Tag("nightly")
+    void theSwitchNeedsNoRightOfItsDefiner() throws SQLException { // E13
+        MySqlGuardDatabase own = installed();
+        MySqlDatabase definer = own.server().newUser(own.user(), "SELECT");
+        own.root().execute(SWITCH.replace("CREATE", "CREATE DEFINER = '" + definer.username() + "'@'%'"));
+        GuardSubject next = opened(own, Map.of()).with(BRIEF);
+        Connection holder = aboutToCall(own.user());
+
+        assertFails(next.advance(resource, second), Kind.TRANSIENT, "fencing_guard_ends_no_session");
+        own.root().execute("DROP USER '" + definer.username() + "'@'%'");
+        assertFails(next.advance(resource, second), Kind.TRANSIENT, "fencing_guard_ends_no_session");
+
+        run(holder, "DO 0");
+    }
+
+    @Test
+    @Tag("nightly")
     void underTheSwitchAnIdleCheckKeepsItsSession() throws SQLException { // E13
         MySqlGuardDatabase own = installed();
         own.execute(SWITCH);
@@ -167,6 +183,19 @@ public abstract class MySqlTakeoverContract extends GuardContract<MySqlGuardData
         } finally {
             database.root().execute("XA ROLLBACK" + xid);
         }
+    }
+
+    /** The session stands for a bystander that has the id of a prepared transaction's session after a restart. */
+    @Test
+    @Tag("nightly")
+    void sparesTheSessionThatACheckFromBeforeARestartNames() throws SQLException { // E13
+        Connection bystander = connect(database.user());
+        run(bystander, "CALL fencing_guard_advance_3('" + resource + "', 33, X'" + "01".repeat(16) + "', 1, 0)");
+        run(bystander, "SET @fencing_guard_check = UUID_SHORT() - (2 << 24)", "BEGIN", expiredCheck());
+
+        assertFails(guard.with(BRIEF).advance(resource, second), Kind.TRANSIENT, "still open");
+
+        run(bystander, "ROLLBACK");
     }
 
     private MySqlGuardDatabase installed() {
