@@ -9,7 +9,9 @@ import io.reactivelock.sql.internal.pools.JdbcConnections;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.sql.Connection;
+import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -67,6 +69,43 @@ class MariaDbPoolsTest {
             assertThat(pool.ask(SESSION)).isEqualTo(before);
             guard.enforce("probed", "'probed'");
             assertThat(pool.ask(SESSION)).isEqualTo(before);
+        }
+    }
+
+    /** MariaDB's driver logs each error of the server as a warning. MySQL has no other test for a transaction. */
+    @Test
+    void startsOnMariaDbWithoutTheProbeThatFails() throws SQLException {
+        try (PoolOfOne pool = pool(shared.owner())) {
+            JdbcFencingGuard guard = JdbcFencingGuard.create(pool.source());
+
+            guard.createSchema();
+            guard.verifySchema();
+
+            try (Connection connection = pool.source().getConnection();
+                    Statement statement = connection.createStatement();
+                    ResultSet probes = statement.executeQuery("SHOW SESSION STATUS LIKE 'Com_release_savepoint'")) {
+                assertThat(probes.next()).isTrue();
+                assertThat(probes.getLong(2) == 0)
+                        .isEqualTo(pool.ask("SELECT VERSION()").contains("MariaDB"));
+            }
+        }
+    }
+
+    @Test
+    void replacesASessionWhoseAutoCommitATextHasTurnedOff() throws SQLException { // E5
+        try (PoolOfOne pool =
+                PoolOfOne.hikari(Driver.CONNECTOR_J.connections(shared, shared.host(), shared.port(), Map.of()))) {
+            JdbcFencingGuard guard = JdbcFencingGuard.create(pool.source());
+            guard.verifySchema();
+            String session = pool.ask(shared.sessionId());
+            try (Connection connection = pool.source().getConnection();
+                    Statement statement = connection.createStatement()) {
+                statement.execute("SET autocommit = 0");
+            }
+
+            guard.verifySchema();
+
+            assertThat(pool.ask(shared.sessionId())).isNotEqualTo(session);
         }
     }
 
