@@ -34,8 +34,9 @@ class CostTest {
     private static final int WRITES = Boolean.getBoolean("reactivelock.long") ? 500 : 50;
     private static final String SQL = "UPDATE stock SET quantity = quantity + 1 WHERE id = ?";
     private static final String LOCK_ONLY = """
-            CREATE PROCEDURE fencing_guard_pass(
-                p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT)
+            CREATE PROCEDURE fencing_guard_pass_2(
+                p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT,
+                INOUT p_ended MEDIUMTEXT CHARACTER SET ascii)
             BEGIN
                 DECLARE v_token BIGINT;
                 DECLARE v_holder BINARY(16);
@@ -53,7 +54,7 @@ class CostTest {
         try (MySqlServer server = MySqlServer.start()) {
             MySqlDatabase writing = shop(server);
             MySqlDatabase locking = shop(server);
-            locking.execute("DROP PROCEDURE fencing_guard_pass", LOCK_ONLY);
+            locking.execute("DROP PROCEDURE fencing_guard_pass_2", LOCK_ONLY);
             ConnectionPool first = pool(writing);
             ConnectionPool second = pool(locking);
             R2dbcFencingGuard guard = MySqlFencingGuard.create(first);
