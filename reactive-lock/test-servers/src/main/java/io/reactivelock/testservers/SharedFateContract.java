@@ -76,7 +76,7 @@ public interface SharedFateContract {
 
     @ParameterizedTest(name = "permits: {0}, a check waits for the pool already: {1}")
     @CsvSource({"false, false", "true, true"})
-    @DisplayName("F3: a waiter confirms its hand-off although all pooled connections are busy")
+    @DisplayName("F3, B8: a waiter confirms its hand-off beside a busy pool, and its subscriber delays no renewal")
     default void confirmsAHandOffBesideABusyPool(boolean permits, boolean isChecking) throws Exception {
         LockBackend locks = backendOnSmallPool(Duration.ofSeconds(16));
         WaitQueue queue = part(locks, permits).waitQueue().orElseThrow();
@@ -88,7 +88,13 @@ public interface SharedFateContract {
         Flux<WaitSignal> signals = queue.signals().replay().autoConnect(1, running::add);
         await(signals.ofType(WaitSignal.Recheck.class).next());
         assertThat(await(attempt)).isInstanceOf(AttemptResult.Queued.class);
-        Mono<AttemptResult> confirmation = attempt.cache();
+        Renewal bystander = held(locks);
+        // The subscriber blocks its thread until the renewal has been answered.
+        Mono<AttemptResult> confirmation = attempt.doOnNext(granted -> assertThat(
+                                locks.renew(List.of(bystander)).single().toFuture())
+                        .succeedsWithin(Duration.ofMinutes(1))
+                        .isEqualTo(renewed(bystander)))
+                .cache();
         Mono<Long> blocked = Flux.range(0, 4)
                 .flatMap(i -> locks.tryAcquire(command(slow.name())))
                 .count()

@@ -14,6 +14,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Sends the attempts of waiters, so that a busy pool starves no hand-off. Thread-safe. (F3)
@@ -117,12 +118,18 @@ public final class Claims {
             return route.compareAndSet(Route.UNDECIDED, wanted) || route.get() == wanted;
         }
 
-        /** A pool without a connection fails the attempt. A missing dedicated connection leaves it to the pool. */
+        /**
+         * A pool without a connection fails the attempt. A missing dedicated connection leaves it to the pool. The reply
+         * leaves the thread of that connection, because it starts the holder's work, which must delay no renewal. (B8)
+         */
         Mono<List<AttemptResult>> by(Route own, BackendCall<AttemptResult> call) {
             OnRoute ifTaken = new OnRoute(this, own, call);
             Mono<List<AttemptResult>> reply = own == Route.POOL
                     ? connections.onPool(ifTaken).onErrorComplete(e -> !take(own))
-                    : connections.onDedicated(ifTaken).onErrorComplete(e -> route.get() != own);
+                    : connections
+                            .onDedicated(ifTaken)
+                            .onErrorComplete(e -> route.get() != own)
+                            .publishOn(Schedulers.parallel());
             return reply.switchIfEmpty(Mono.never());
         }
     }
