@@ -50,6 +50,9 @@ final class Alarm {
                 timer.schedule(this::ring, delay.toNanos(), NANOSECONDS);
             } catch (RejectedExecutionException closed) {
                 LOG.debug("A closed backend sets no alarm", closed);
+            } catch (OutOfMemoryError noThread) {
+                isSet.set(false); // the next call starts the timer's thread, which also runs this ring
+                LOG.debug("An alarm waits for a thread", noThread);
             }
         }
     }

@@ -7,8 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lettuce.core.RedisClient;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 class AlarmTest {
     @Test
@@ -26,6 +30,28 @@ class AlarmTest {
 
             await("the thread has ended", () -> !thread.join().isAlive());
             new Alarm(connections.timer, () -> {}).set(Duration.ZERO);
+        }
+    }
+
+    @Test
+    void ringsWhenTheProcessHasThreadsAgain() {
+        AtomicBoolean isAtLimit = new AtomicBoolean(true);
+        Scheduler timer = Schedulers.fromExecutorService(new ScheduledThreadPoolExecutor(1, task -> {
+            if (isAtLimit.get()) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+            return new Thread(task);
+        }));
+        CompletableFuture<Boolean> rung = new CompletableFuture<>();
+        Alarm alarm = new Alarm(timer, () -> rung.complete(true));
+        try {
+            alarm.set(Duration.ZERO);
+            isAtLimit.set(false);
+            alarm.set(Duration.ZERO);
+
+            assertThat(rung).succeedsWithin(PATIENCE);
+        } finally {
+            timer.dispose();
         }
     }
 }
