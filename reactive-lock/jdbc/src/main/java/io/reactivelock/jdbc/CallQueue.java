@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import io.reactivelock.sql.internal.PatientThreads;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -25,8 +26,8 @@ final class CallQueue {
     private static final int IDLE_SECONDS = 10;
 
     /** Never queues a call behind that of another connection. It needs no shutdown, because its idle threads end. */
-    private static final Executor THREADS = new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), Threads::create);
+    private static final Executor THREADS = new PatientThreads(new ThreadPoolExecutor(
+            0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), Threads::create));
 
     private final Queue<Call> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isBusy = new AtomicBoolean();
@@ -50,12 +51,7 @@ final class CallQueue {
 
     private void startNext() {
         if (hasWaiting() && isBusy.compareAndSet(false, true)) {
-            try {
-                THREADS.execute(this::runNext);
-            } catch (OutOfMemoryError noThread) {
-                isBusy.set(false); // the next call tries again, so that the connection can still be closed
-                throw noThread;
-            }
+            THREADS.execute(this::runNext);
         }
     }
 

@@ -2,6 +2,7 @@ package io.reactivelock.jdbc;
 
 import io.reactivelock.sql.internal.pools.SqlFirewall;
 import java.sql.SQLException;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -28,9 +29,18 @@ final class Threads {
      * thread-local value by which a {@code DataSource} could choose another database.
      */
     static <T> Mono<T> runAlone(Blocking<T> call) {
-        return Mono.create(sink -> create(
-                        () -> Schedulers.parallel().schedule(outcome(call, sink::success, sink::error)))
-                .start());
+        return runAlone(work -> create(work).start(), call);
+    }
+
+    /** Signals an error at the process's limit of threads. A thrown one would stop the pool of sessions for good. */
+    static <T> Mono<T> runAlone(Executor newThread, Blocking<T> call) {
+        return Mono.create(sink -> {
+            try {
+                newThread.execute(() -> Schedulers.parallel().schedule(outcome(call, sink::success, sink::error)));
+            } catch (OutOfMemoryError noThread) {
+                sink.error(new JdbcFailure(new SQLException(noThread.getMessage(), noThread)));
+            }
+        });
     }
 
     /** Runs a call on this thread, and returns the signal of its result or its error. */
