@@ -10,6 +10,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -67,6 +68,21 @@ class PoolSetUpTest {
         assertThatThrownBy(this::writeUnderLock).hasMessageContaining("the transaction began before the lock");
 
         assertThat(rows()).isZero();
+    }
+
+    @Test
+    void lendsTheConnectionOfAServerThatCannotShowWrites() throws SQLException {
+        try (PostgresServer server = PostgresServer.start(Map.of())) {
+            Database other = Database.create(server);
+            other.execute("ALTER FUNCTION pg_catalog.txid_current_if_assigned RENAME TO hidden");
+            pool.setDataSource(Driver.POSTGRESQL.connections(other, other.host(), other.port(), Map.of()));
+            pool.setConnectionInitSql(insert);
+
+            try (Connection connection = guard.dataSource().getConnection()) {
+                assertThat(PoolOfOne.ask(connection, "SELECT count(*) FROM log"))
+                        .isEqualTo("0");
+            }
+        }
     }
 
     private void writeUnderLock() throws SQLException {

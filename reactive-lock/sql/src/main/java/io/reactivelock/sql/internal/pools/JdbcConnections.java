@@ -24,6 +24,9 @@ public final class JdbcConnections {
     /** The limit for each reply while a pool's transaction is committed, as HikariCP's default for its own test. */
     private static final int SET_UP_MILLIS = 5000;
 
+    /** A server may have only the protocol of PostgreSQL, and its borrowers must still get their connections. */
+    private static final String UNKNOWN_FUNCTION = "42883";
+
     private JdbcConnections() {}
 
     /**
@@ -57,6 +60,14 @@ public final class JdbcConnections {
         try (Statement question = lent.createStatement();
                 ResultSet answer = question.executeQuery("SELECT pg_catalog.txid_current_if_assigned() IS NOT NULL")) {
             hasWritten = !answer.next() || answer.getBoolean(1);
+        } catch (SQLException e) {
+            if (!UNKNOWN_FUNCTION.equals(e.getSQLState())) {
+                throw e;
+            }
+            LOG.warn("This server cannot show whether the pool's own statements have written, so they are rolled back."
+                    + " Set isolateInternalQueries, and name the schema with currentSchema in the URL");
+            lent.rollback();
+            hasWritten = true; // nothing is left to commit
         }
         if (!hasWritten) {
             lent.commit();
