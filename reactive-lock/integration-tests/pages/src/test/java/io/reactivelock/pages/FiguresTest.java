@@ -33,10 +33,11 @@ class FiguresTest {
 
     @Test
     void repeatsTheRatesOfTheStarterForJdbc() {
-        String rows = "JPA, with the locks in the same PostgreSQL";
+        String postgres = range("rivals", "PostgreSQL, the starter's default");
+        String mariaDb = range("rivals", "MariaDB, the starter's default");
 
-        assertReadmeSays("by default, where JPA reaches %s, and %s with that delay"
-                .formatted(range("sale", rows), range("sale-delayed", rows)));
+        assertReadmeSays("reaches %s of the rate of Spring Integration without a fence, and on MariaDB %s."
+                .formatted(postgres, mariaDb));
     }
 
     @Test
