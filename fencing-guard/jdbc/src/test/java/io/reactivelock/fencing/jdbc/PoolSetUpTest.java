@@ -71,17 +71,18 @@ class PoolSetUpTest {
     }
 
     @Test
-    void lendsTheConnectionOfAServerThatCannotShowWrites() throws SQLException {
+    void rollsTheSetUpBackIfTheServerCannotShowWrites() throws SQLException {
         try (PostgresServer server = PostgresServer.start(Map.of())) {
             Database other = Database.create(server);
             other.execute("ALTER FUNCTION pg_catalog.txid_current_if_assigned RENAME TO hidden");
             pool.setDataSource(Driver.POSTGRESQL.connections(other, other.host(), other.port(), Map.of()));
             pool.setConnectionInitSql(insert);
 
-            try (Connection connection = guard.dataSource().getConnection()) {
-                assertThat(PoolOfOne.ask(connection, "SELECT count(*) FROM log"))
-                        .isEqualTo("0");
-            }
+            writeUnderLock();
+
+            assertThat(other.number("SELECT count(*) FROM log"))
+                    .as("only the holder's row")
+                    .isOne();
         }
     }
 
