@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Generated statements through {@code update}, which test the guard's SQL scanners against the servers' own. */
 @Execution(ExecutionMode.CONCURRENT)
+@Tag("full")
 class GeneratedStatementsTest {
     private static final Seeds SEEDS = Seeds.fromProperties("reactivelock.statements", 1_600);
     private static final int REPORT_EVERY = 10_000;
@@ -50,7 +51,6 @@ class GeneratedStatementsTest {
     }
 
     @Nested
-    @Tag("full")
     class OnMariaDb extends OnServer {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);

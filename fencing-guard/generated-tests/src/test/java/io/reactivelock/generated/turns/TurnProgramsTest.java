@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generated programs of locked sales run with and without an outer lock, and store each sale. (A19, A20) */
+@Tag("full")
 class TurnProgramsTest {
     private static final long FIRST = Long.getLong("reactivelock.seed", 0);
     private static final long NIGHTLY = Long.getLong("reactivelock.turns", 150);
@@ -37,7 +38,6 @@ class TurnProgramsTest {
     }
 
     @Nested
-    @Tag("full")
     class OnMariaDb extends OnServer {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);

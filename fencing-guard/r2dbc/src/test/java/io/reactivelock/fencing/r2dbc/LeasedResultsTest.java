@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The contract on each R2DBC driver. */
+@Tag("full")
 class LeasedResultsTest {
     private static final Map<String, MySqlGuardDatabase> DATABASES = new ConcurrentHashMap<>();
 
@@ -29,7 +30,6 @@ class LeasedResultsTest {
     }
 
     @Nested
-    @Tag("full")
     class OnMariaDb extends LeasedResultsContract.WithMariaDbDriver {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
