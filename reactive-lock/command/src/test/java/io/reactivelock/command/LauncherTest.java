@@ -31,7 +31,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lets rlock find every process")
 @DisplayName("rlock as a process, started by its launcher")
-@Tag("full")
+@Tag("nightly")
 class LauncherTest {
     /** Only its session shows that this orphan belongs to the program. */
     private static final String BARE_ORPHAN = "(env -i sleep 300 & echo $! >>pids)\n";
@@ -86,7 +86,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("logs a revocation with its reason")
     void logsRevocation() throws IOException {
         scene.take();
@@ -117,7 +116,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("O8: leaves no process when the lease of a stopped rlock ends")
     void leavesNoProcessWhenTheLeaseEndsDuringAStop() throws IOException {
         Started rlock = installation.rlock(scene.run(BARE_ORPHAN + STUBBORN, "--lease", "10s"));
@@ -132,7 +130,6 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @Tag("nightly")
     @ValueSource(strings = {"TERM", "INT", "HUP", "USR1", "USR2"})
     @DisplayName("passes a signal to the program, and keeps the lock until the program exits")
     void passesSignalOn(String signal) throws IOException {
@@ -150,7 +147,6 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @Tag("nightly")
     @CsvSource({"TERM, 143", "INT, 130", "HUP, 129", "USR1, 138", "USR2, 140"})
     @DisplayName("leaves the queue on a signal, and starts nothing")
     void leavesTheQueueOnASignal(String signal, int code) throws IOException {
@@ -167,7 +163,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("answers QUIT with a thread dump on the error stream, and goes on waiting or running")
     void dumpsThreadsOnQuit() throws IOException {
         Lease lease = scene.take();
@@ -188,7 +183,6 @@ class LauncherTest {
     }
 
     @ParameterizedTest
-    @Tag("nightly")
     @CsvSource({"/no/such/program, 127", "/etc/passwd, 126"})
     @DisplayName("has the shell's exit codes for a program that cannot start")
     void returnsTheShellsCodeIfTheProgramCannotStart(String program, int code) throws IOException {
@@ -212,7 +206,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("leaves the terminal to the program, which gets Ctrl-C once")
     void leavesTheTerminalToTheProgram() throws IOException {
         Started shell = inTerminal(
@@ -233,7 +226,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("O8: leaves no process when the lease ends after Ctrl-Z")
     void leavesNoProcessWhenTheLeaseEndsAfterCtrlZ() throws IOException {
         Started shell = inTerminal(STUBBORN, "--lease 10s");
@@ -247,7 +239,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("builds one class archive from concurrent first calls, and loads its classes from it")
     void buildsOneClassArchiveFromConcurrentCalls() throws IOException {
         Map<String, String> home = Map.of("HOME", scene.folder.toString(), "RLOCK_CACHE", "");
@@ -275,7 +266,6 @@ class LauncherTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("works without a writable cache")
     void worksWithoutAWritableCache() throws IOException {
         Path file = Files.createFile(scene.folder.resolve("file"));

@@ -32,7 +32,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Runs behind PgBouncer, on a server whose transactions are serializable by default. */
-@Tag("full")
+@Tag("nightly")
 class JdbcPgBouncerTest {
     @RegisterExtension
     static final PgBouncerExtension BOUNCER = new PgBouncerExtension();

@@ -27,7 +27,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Simulates permits, readers and writers in virtual time, with the faults of {@link ElectionSimulationTest}. */
 @DisplayName("Simulated permits")
-@Tag("full")
+@Tag("nightly")
 class PermitsSimulationTest {
     private static final LockRequest TERMS = LockRequest.of("a").leaseTime(Duration.ofSeconds(3));
     private static final int LIMIT = 4;

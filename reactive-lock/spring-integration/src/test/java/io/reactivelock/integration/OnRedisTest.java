@@ -5,7 +5,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 
 @DisplayName("A LeaseLockRegistry on Redis")
-@Tag("full")
+@Tag("nightly")
 class OnRedisTest extends OnStore {
     @Override
     LockBackend backend(Servers on) {

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
 /** The contracts on the PostgreSQL client. The contracts that concern SQL run with a hostile schema. */
-@Tag("long")
+@Tag("nightly")
 @Tag("delayed")
 class VertxFencingGuardContractTest {
     private static final VertxFencingMetrics METRICS = new VertxFencingMetrics();

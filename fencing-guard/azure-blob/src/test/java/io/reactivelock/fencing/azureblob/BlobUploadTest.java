@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 @DisplayName("A guarded upload, on the emulator")
-@Tag("full")
+@Tag("nightly")
 class BlobUploadTest {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The TCK of R2DBC on the fenced connections of each driver. */
-@Tag("long")
+@Tag("nightly")
 class R2dbcTckTest {
     @Nested
     class OnPostgres extends R2dbcTck {
@@ -23,7 +23,6 @@ class R2dbcTckTest {
     }
 
     @Nested
-    @Tag("full")
     class OnMariaDb extends R2dbcTck {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
@@ -34,7 +33,6 @@ class R2dbcTckTest {
     }
 
     @Nested
-    @Tag("nightly")
     class OnMySql extends R2dbcTck {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);

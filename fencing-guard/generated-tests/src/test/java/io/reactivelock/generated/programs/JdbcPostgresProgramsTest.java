@@ -5,7 +5,7 @@ import io.reactivelock.testservers.PostgresExtension;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-@Tag("full")
+@Tag("nightly")
 class JdbcPostgresProgramsTest extends JdbcPrograms {
     @RegisterExtension
     static final PostgresExtension SERVER = new PostgresExtension();

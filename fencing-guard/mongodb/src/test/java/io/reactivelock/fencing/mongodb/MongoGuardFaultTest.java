@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Mono;
 
 /** Timeouts and step-downs, with a driver that repeats no write. */
-@Tag("full")
+@Tag("nightly")
 class MongoGuardFaultTest {
     @RegisterExtension
     static final MongoExtension MONGODB = new MongoExtension();

@@ -24,7 +24,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The guard behind PgBouncer. The tests run only if PgBouncer is installed. */
-@Tag("full")
+@Tag("nightly")
 class PgBouncerTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

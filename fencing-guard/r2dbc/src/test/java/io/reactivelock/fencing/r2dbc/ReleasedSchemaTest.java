@@ -30,7 +30,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Released versions and the current version share a database. Each instance installs its functions when it starts. */
-@Tag("full")
+@Tag("nightly")
 class ReleasedSchemaTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
-@Tag("full")
+@Tag("nightly")
 class StandbyTest {
     /** A standby grants advisory locks, but they exclude no other client. */
     @Test

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 @DisplayName("Locks on the emulator, with faults")
-@Tag("full")
+@Tag("nightly")
 class BlobFaultsTest implements MovedEndpointContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);

@@ -26,7 +26,7 @@ import software.amazon.awssdk.http.SdkHttpResponse;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.GetItemRequest;
 
-@Tag("full")
+@Tag("nightly")
 class DynamoRecordStoreTest implements RecordStoreContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);

@@ -35,7 +35,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** A revoked entry keeps its key and its etcd lease, which its old holder knows. */
-@Tag("full")
+@Tag("nightly")
 class EtcdDirectoryTest {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();

@@ -59,7 +59,7 @@ import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
-@Tag("full")
+@Tag("nightly")
 class EtcdFaultTest implements NetworkFaultContract {
     @RegisterExtension
     static final EtcdExtension ETCD = new EtcdExtension();

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 /** Servers that are full, have users, or speak TLS. */
-@Tag("full")
+@Tag("nightly")
 class EtcdServerLimitsTest {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();

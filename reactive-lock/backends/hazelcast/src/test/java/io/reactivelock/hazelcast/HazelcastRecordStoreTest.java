@@ -5,7 +5,7 @@ import io.reactivelock.record.RecordStoreContract;
 import io.reactivelock.testservers.HazelcastCluster;
 import org.junit.jupiter.api.Tag;
 
-@Tag("full")
+@Tag("nightly")
 class HazelcastRecordStoreTest implements RecordStoreContract {
     private final RecordStore store =
             HazelcastFixture.store(HazelcastCluster.shared().client());

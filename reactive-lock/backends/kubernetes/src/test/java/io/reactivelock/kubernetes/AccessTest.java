@@ -34,7 +34,7 @@ import reactor.core.publisher.Mono;
 
 /** The pod, the token, the certificate and the rights. Each pod is a folder and variables of the test's own. */
 @ExtendWith(KubernetesExtension.class)
-@Tag("full")
+@Tag("nightly")
 class AccessTest {
     private static final List<String> VERBS = List.of("get", "create", "update", "list", "delete");
 

@@ -44,7 +44,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Checks the Leases themselves: their tokens after a deletion, their other users, and their removal. */
 @ExtendWith(KubernetesExtension.class)
-@Tag("full")
+@Tag("nightly")
 class LeaseStoreTest implements RecordStoreContract {
     private static final String NAME = "billing";
 

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 /** Uses a client that is configured to read from and write to one member only. */
-@Tag("full")
+@Tag("nightly")
 class MongoRecordStoreTest implements RecordStoreContract {
     private static final BsonString MAJORITY = new BsonString("majority");
 

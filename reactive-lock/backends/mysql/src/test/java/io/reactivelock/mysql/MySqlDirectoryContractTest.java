@@ -14,7 +14,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** The contracts of the directory of locks, and of notes. */
 @Execution(ExecutionMode.CONCURRENT)
-@Tag("full")
+@Tag("nightly")
 @Tag("delayed")
 class MySqlDirectoryContractTest implements LockNotesContract, LockListingContract, DirectoryQueueContract {
     @RegisterExtension

@@ -37,7 +37,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** The load that a client puts on a shared server, and the settings that it finds there. */
-@Tag("full")
+@Tag("nightly")
 class MySqlMannersTest {
     /** Longer than every pause of a listener. */
     private static final Duration SILENCE = DoorbellCalls.SLEEP.multipliedBy(2);
@@ -132,7 +132,6 @@ class MySqlMannersTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("B4: under the server default autocommit = 0, which MySQL hides from r2dbc-mysql, renewals commit")
     void commitsWithoutAutoCommit() {
         try (MySqlServer own = MySqlServer.start(MySqlFlavour.MYSQL)) {

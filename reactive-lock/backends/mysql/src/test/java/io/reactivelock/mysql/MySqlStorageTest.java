@@ -42,7 +42,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 
 /** The schema, the stored names, and the cleanup. */
-@Tag("full")
+@Tag("nightly")
 class MySqlStorageTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

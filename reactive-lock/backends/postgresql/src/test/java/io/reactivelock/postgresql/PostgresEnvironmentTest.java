@@ -37,7 +37,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Tests the backend under real conditions: few rights, custom settings, an exhausted pool, a restart. */
-@Tag("full")
+@Tag("nightly")
 class PostgresEnvironmentTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();

@@ -37,7 +37,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Checks leases on a standby that has taken over from the failed primary. */
-@Tag("long")
+@Tag("nightly")
 class PostgresFailoverTest {
     private static final long HOUR = 3_600;
 
@@ -80,7 +80,6 @@ class PostgresFailoverTest {
     }
 
     @Test
-    @Tag("nightly")
     @DisplayName("C14: a release without waiters does not wait for a standby, which then keeps the lock taken")
     void aFailoverCanUndoARelease() {
         try (PostgresCopy standby = following()) {

@@ -44,7 +44,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** How commands are batched, ordered and isolated from each other's failures, on a dedicated server. */
-@Tag("full")
+@Tag("nightly")
 class CommandBatcherTest {
     private static final Pattern EVALSHA = Pattern.compile("cmdstat_evalsha:calls=\\d+,usec=(\\d+)");
 

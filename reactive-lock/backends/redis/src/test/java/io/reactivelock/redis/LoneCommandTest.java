@@ -41,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** Commands that find the connection idle, and so leave alone. */
-@Tag("full")
+@Tag("nightly")
 class LoneCommandTest {
     private static RedisServer server;
     private static RedisFixture fixture;

@@ -34,7 +34,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** The Cluster permissions in docs/stores/redis.md are sufficient, also while slots move, and each is needed. */
-@Tag("full")
+@Tag("nightly")
 class RedisClusterAclTest {
     private static final LockRequest REQUEST =
             LockRequest.of("a").renewalInterval(Duration.ofMillis(50)).waitTime(PATIENCE);

@@ -51,7 +51,7 @@ import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** On a Cluster: a client has so many waiters that the first of each queue is quiet. */
-@Tag("full")
+@Tag("nightly")
 class RedisClusterWaitersTest {
     /** Outlasts every test, so that neither the end of a lease nor a stretched check explains a turn. */
     private static final Duration LONG = Duration.ofHours(1);
@@ -107,7 +107,6 @@ class RedisClusterWaitersTest {
 
     /** The waiters' time is virtual, and moves only when each reply and each notice has arrived. */
     @Test
-    @Tag("nightly")
     @DisplayName("F12: idle waiters make at most 100 attempts per check interval, over more than a lease time")
     void costsFewCalls() {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();

@@ -25,7 +25,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /** Behind Sentinel: the master changes while locks are held and waited for. */
-@Tag("long")
+@Tag("nightly")
 class RedisFailoverTest {
     /**
      * Outlasts every wait of a test, because an election has no time limit: each failed round adds six seconds, and a

@@ -30,7 +30,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Acquires that fail in an outage must not stay in memory. */
-@Tag("full")
+@Tag("nightly")
 class RedisOutageTest {
     private static final LockRequest REQUEST = LockRequest.of("a").leaseTime(Duration.ofSeconds(1));
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import reactor.test.StepVerifier;
 
 /** {@code rediss://} on a server with a self-signed certificate. */
-@Tag("full")
+@Tag("nightly")
 class RedisTlsTest {
     /** Allows for three handshakes in a row, the first of them in a cold JVM. */
     private static final Duration HANDSHAKES = Duration.ofMinutes(1);

@@ -46,7 +46,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Tests stand-ins, the tokens of moved nodes, and the limits of a listing. */
-@Tag("full")
+@Tag("nightly")
 class ZooKeeperDirectoryTest {
     /** The longest session of the server. */
     private static final Duration SESSION = Duration.ofMinutes(20);

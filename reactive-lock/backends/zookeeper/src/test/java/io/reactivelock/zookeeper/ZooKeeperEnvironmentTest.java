@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests chroots, permissions, TLS, and a server that deletes empty containers. */
-@Tag("full")
+@Tag("nightly")
 @ChangesJvm("sets a system property of the server")
 class ZooKeeperEnvironmentTest {
     private static final String CONTAINER_CHECK_INTERVAL = "znode.container.checkIntervalMs";

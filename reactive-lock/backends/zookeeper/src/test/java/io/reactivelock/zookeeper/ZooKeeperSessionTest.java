@@ -42,7 +42,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Tests leases and waiters when a session expires, closes, or outlives them. */
-@Tag("full")
+@Tag("nightly")
 class ZooKeeperSessionTest {
     @RegisterExtension
     static final ZooKeeperExtension ZOOKEEPER = new ZooKeeperExtension();

@@ -20,10 +20,12 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A row is a key, its value, and whether it has a lease. */
 @DisplayName("etcd across releases")
+@Tag("nightly")
 class EtcdStoreTest extends StoreContract<EtcdApplication> {
     @RegisterExtension
     static final EtcdExtension ETCD = EtcdExtension.ofOnesOwn();

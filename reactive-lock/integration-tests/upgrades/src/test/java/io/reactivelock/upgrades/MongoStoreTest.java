@@ -17,12 +17,14 @@ import org.bson.json.JsonWriterSettings;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** A row is a database, a collection, and a document in extended JSON, which keeps the types. */
 @DisplayName("MongoDB across releases")
+@Tag("nightly")
 class MongoStoreTest extends StoreContract<MongoApplication> {
     @RegisterExtension
     static final MongoExtension MONGO = new MongoExtension();

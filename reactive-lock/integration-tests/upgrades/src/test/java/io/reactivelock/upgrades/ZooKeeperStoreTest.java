@@ -19,10 +19,12 @@ import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import reactor.core.publisher.Sinks;
 
 /** A row is the path of a node, its data, and its mode. The test's session owns the loaded ephemeral nodes. */
 @DisplayName("ZooKeeper across releases")
+@Tag("nightly")
 class ZooKeeperStoreTest extends StoreContract<ZooKeeperApplication> {
     private ZooKeeperEnsemble server;
     private ZooKeeper client;

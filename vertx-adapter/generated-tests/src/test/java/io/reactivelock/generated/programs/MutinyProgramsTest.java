@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generated work through the guard for Mutiny. It needs a module of its own, because Quarkus 3 has Vert.x 4. */
-@Tag("full")
+@Tag("nightly")
 class MutinyProgramsTest {
     static {
         // programs abandon failures on purpose, and Mutiny would print each
@@ -33,7 +33,6 @@ class MutinyProgramsTest {
     }
 
     @Nested
-    @Tag("nightly")
     class OnMariaDb extends OnMutiny {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);

@@ -23,7 +23,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The tools on the default server with r2dbc-mariadb, and a short run with r2dbc-mysql. */
-@Tag("full")
+@Tag("nightly")
 class MySqlToolsTest extends MySqlToolsContract {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();

@@ -62,7 +62,7 @@ import reactor.core.publisher.Mono;
 import tools.jackson.databind.json.JsonMapper;
 
 @DisplayName("The web page of the locks endpoint")
-@Tag("full")
+@Tag("nightly")
 class LocksPageTest {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final String PATH = "/actuator/locks";

@@ -67,7 +67,7 @@ import reactor.core.publisher.Mono;
  * it. These tests load the module again, so that each use of a hidden class fails as it does in an application.
  */
 @DisplayName("Without optional libraries")
-@Tag("full")
+@Tag("nightly")
 class OptionalLibrariesTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String MODULE = "io.reactivelock.spring.";

@@ -38,7 +38,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 
 @DisplayName("A @SchedulerLock job on two instances, with the starter's client in its provider bean")
-@Tag("full")
+@Tag("nightly")
 class ShedLockJobTest {
     private final String id = "t" + UUID.randomUUID().toString().replace("-", "");
 

@@ -41,7 +41,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 @DisplayName("@Locked around @Transactional, on Redis and PostgreSQL")
-@Tag("full")
+@Tag("nightly")
 class LockedPurchaseTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int BUYERS = 80;

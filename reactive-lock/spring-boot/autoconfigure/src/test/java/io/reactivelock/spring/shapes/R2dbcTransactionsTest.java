@@ -26,7 +26,7 @@ import reactor.util.context.Context;
 
 /** Reactive locked methods inside transactions, and inside each other. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("full")
+@Tag("nightly")
 class R2dbcTransactionsTest {
     private static final int BRANCHES = 100;
 

@@ -51,7 +51,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 
 /** The sessions that Spring keeps open around a lock hide no write, and drop none. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("full")
+@Tag("nightly")
 class SessionsTest {
     private final JdbcShop pools = new JdbcShop();
     private Site site;

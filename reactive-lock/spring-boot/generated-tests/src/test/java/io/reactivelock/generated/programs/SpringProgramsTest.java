@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generated work in {@code @Locked} methods, with the default settings and on an enforced table. (E23) */
-@Tag("full")
+@Tag("nightly")
 class SpringProgramsTest {
     @Nested
     class OnPostgres extends OnSpring {
@@ -36,7 +36,6 @@ class SpringProgramsTest {
     }
 
     @Nested
-    @Tag("nightly")
     class OnMariaDb extends OnSpring {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
@@ -47,7 +46,6 @@ class SpringProgramsTest {
     }
 
     @Nested
-    @Tag("nightly")
     class EnforcedOnMariaDb extends OnSpring {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
