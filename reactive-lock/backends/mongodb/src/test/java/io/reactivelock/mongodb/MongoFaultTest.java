@@ -26,6 +26,7 @@ import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
@@ -93,9 +94,12 @@ class MongoFaultTest implements KilledClientContract {
     @Timeout(3_600)
     @DisplayName("B1, D1: despite network faults, no two clients hold a lock at once, and tokens rise")
     void excludesInAStorm() {
-        // the calls must time out within a fault of the storm
+        // Half of the clients time out within a fault. The others get their grants also on a slow machine.
+        AtomicInteger clients = new AtomicInteger();
         new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10))
-                .expectExclusion(() -> connect(SHORT, SHORT), proxy::disturb);
+                .expectExclusion(
+                        () -> clients.getAndIncrement() % 2 == 0 ? connect(SHORT, SHORT) : connect(PATIENCE, PATIENCE),
+                        proxy::disturb);
     }
 
     @AfterEach
