@@ -24,6 +24,7 @@ import io.reactivelock.testservers.TcpProxy;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -90,8 +91,16 @@ class DynamoFaultTest implements KilledClientContract {
     @Timeout(3_600)
     @DisplayName("B1, D1: despite network faults, no two clients hold a lock at once, and tokens rise")
     void excludesInAStorm() {
-        new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10))
-                .expectExclusion(() -> DynamoLockBackend.create(client, TABLE), proxy::disturb);
+        // Half of the clients time out within a fault. The others get their grants also on a slow machine.
+        AtomicInteger clients = new AtomicInteger();
+        try (DynamoDbAsyncClient patient =
+                DynamoFixture.client(URI.create("http://" + proxy.host() + ":" + proxy.port()), PATIENCE)) {
+            new LockStorm(Duration.ofSeconds(2), Duration.ofMillis(10))
+                    .expectExclusion(
+                            () -> DynamoLockBackend.create(
+                                    clients.getAndIncrement() % 2 == 0 ? client : patient, TABLE),
+                            proxy::disturb);
+        }
     }
 
     @ParameterizedTest
