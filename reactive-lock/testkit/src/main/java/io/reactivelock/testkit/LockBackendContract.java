@@ -303,9 +303,12 @@ public interface LockBackendContract {
                 .limit(Rounds.of(300, 30))
                 .toList();
         List<Renewal> held = renewals.subList(0, renewals.size() * 2 / 3);
-        time().await(Flux.fromIterable(held)
-                .flatMap(lease -> backend().tryAcquire(command(lease.name(), lease.holder())), 16)
-                .then(Mono.just(true)));
+        Batches.await(
+                time(),
+                held.size(),
+                16,
+                i -> backend()
+                        .tryAcquire(command(held.get(i).name(), held.get(i).holder())));
         List<RenewalResult> expected = new ArrayList<>();
         held.forEach(lease -> expected.add(new RenewalResult.Renewed(lease.holder(), longLeaseTime())));
         renewals.subList(held.size(), renewals.size())

@@ -92,15 +92,14 @@ public interface LockListingContract extends LockDirectoryContract {
     }
 
     private void takeAll(List<String> names, Holder first, List<LockBackend> takers) {
-        List<Boolean> granted = time().await(Flux.fromIterable(names)
-                .index()
-                .flatMap(
-                        each -> takers.get((int) (each.getT1() % takers.size()))
-                                .tryAcquire(new AcquireCommand(
-                                        each.getT2(), each.getT1() == 0 ? first : newHolder(), longLeaseTime(), 0, 1)),
-                        Rounds.of(8, 64))
-                .map(Granted.class::isInstance)
-                .collectList());
+        List<Boolean> granted = Batches.await(
+                time(),
+                names.size(),
+                Rounds.of(8, 64),
+                i -> takers.get(i % takers.size())
+                        .tryAcquire(
+                                new AcquireCommand(names.get(i), i == 0 ? first : newHolder(), longLeaseTime(), 0, 1))
+                        .map(Granted.class::isInstance));
         assertThat(granted).hasSameSizeAs(names).containsOnly(true);
     }
 
