@@ -6,6 +6,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.reactivelock.Lease;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.StaleTokenException;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.util.retry.Retry;
 
 /**
  * A process that campaigns, and as leader raises a counter in Redis by a read and a later write. It records each write
@@ -24,6 +26,9 @@ import reactor.core.publisher.Mono;
  */
 final class Candidate {
     static final String ELECTION = "billing";
+
+    /** A new JVM with two drivers and TLS needs minutes on a busy machine. */
+    static final Duration LONGEST_START = Duration.ofMinutes(8);
 
     private static final String APPEND = "return redis.call('RPUSH', KEYS[1], ARGV[1])";
     private static final Duration THINKING = Duration.ofMillis(100);
@@ -50,11 +55,21 @@ final class Candidate {
                 .caFile(Path.of(arguments[6]))
                 .token(arguments[7])
                 .build());
+        locks.connect()
+                .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, Duration.ofMillis(100))
+                        .filter(e -> e instanceof LockBackendException failure && failure.isTransient()))
+                .block(LONGEST_START);
+        candidate.redis.sync().set(startedKey(candidate.key, ProcessHandle.current()), "yes");
         LeaderElection.create(locks, candidate.name)
                 .takePart(LockRequest.of(ELECTION).leaseTime(Duration.ofSeconds(4)), candidate::lead)
                 .subscribe();
         System.in.readAllBytes(); // ends with the test's JVM
         System.exit(0);
+    }
+
+    /** Returns the key that a process sets when it has connected to both servers. */
+    static String startedKey(String key, ProcessHandle process) {
+        return key + ":started:" + process.pid();
     }
 
     /** Works on a thread that no cancel interrupts, as a request that is already under way. */

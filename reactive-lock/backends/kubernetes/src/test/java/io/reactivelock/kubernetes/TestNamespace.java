@@ -165,10 +165,15 @@ final class TestNamespace implements AutoCloseable {
     }
 
     static void await(BooleanSupplier condition) {
-        get(Mono.fromSupplier(condition::getAsBoolean)
+        await(condition, PATIENCE);
+    }
+
+    static void await(BooleanSupplier condition, Duration limit) {
+        Mono.fromSupplier(condition::getAsBoolean)
                 .subscribeOn(Schedulers.boundedElastic())
                 .filter(met -> met)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(20))));
+                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(20)))
+                .block(limit);
     }
 
     @Override

@@ -15,17 +15,20 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.ExtendWith;
 import reactor.core.publisher.Mono;
 
 /** Three {@link Candidate}s elect a leader, which is stopped, killed and cut off, and whose Lease is deleted. */
 @ExtendWith(KubernetesExtension.class)
 @Tag("nightly")
+@Timeout(value = 1, unit = TimeUnit.HOURS) // each wait has its own limit
 class ThreeProcessesTest {
     private static final int ROUNDS = Boolean.getBoolean("reactivelock.long") ? 10 : 3;
 
@@ -72,6 +75,7 @@ class ThreeProcessesTest {
         for (int i = 0; i < networks.size(); i++) {
             processes.add(start(i, guarded));
         }
+        processes.forEach(this::awaitStart);
         await(() -> !writes().isEmpty());
         for (int round = 0; round < ROUNDS; round++) {
             Write stopped = latestTerm();
@@ -83,6 +87,7 @@ class ThreeProcessesTest {
             kill(processes.get(killed.writer));
             awaitSuccessor(killed);
             processes.set(killed.writer, start(killed.writer, guarded));
+            awaitStart(processes.get(killed.writer));
 
             Write cutOff = latestTerm();
             networks.get(cutOff.writer).swallowRequests();
@@ -127,6 +132,13 @@ class ThreeProcessesTest {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
+    }
+
+    /** Keeps the start of a JVM out of the wait for a leader. */
+    private void awaitStart(Process candidate) {
+        String started = Candidate.startedKey(key, candidate.toHandle());
+        await(() -> !candidate.isAlive() || redis.exists(started) == 1, Candidate.LONGEST_START);
+        assertThat(candidate.isAlive()).as("the candidate is running").isTrue();
     }
 
     private List<Write> writes() {
