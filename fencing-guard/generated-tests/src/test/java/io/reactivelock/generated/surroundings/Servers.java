@@ -37,7 +37,8 @@ final class Servers implements AutoCloseable {
 
     synchronized MySqlServer mariaDb() {
         if (mariaDb == null) {
-            mariaDb = MySqlServer.start(MySqlFlavour.MARIADB, "--max-connections=1000", "--skip-name-resolve");
+            mariaDb = MySqlServer.start(
+                    MySqlFlavour.MARIADB, "--max-connections=1000", "--skip-name-resolve", "--userstat");
         }
         return mariaDb;
     }

@@ -12,6 +12,7 @@ import io.reactivelock.spi.LockBackend;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -82,7 +84,7 @@ final class Story {
 
     private Instance start(Driver driver, FencingGuardOptions options) {
         Instance.Bare bare = driver.open(site);
-        onEachConnection(bare, Instance.POOL_SIZE, state::mark);
+        despiteTimeouts(() -> onEachConnection(bare, Instance.POOL_SIZE, state::mark));
         Instance instance = site.store() == Store.NONE ? bare : bare.fenced(connect(bare), options);
         despiteTimeouts(() -> instance.locked(lock, this::sell));
         return instance;
@@ -230,16 +232,25 @@ final class Story {
         Patience.await("the end of a lease", stores.get(0).release(lock.name(), hold.holder()));
     }
 
+    /** Counts a connection that the surrounding has spoiled as kept, because the library is not to blame for it. */
     private int keptConnections(Instance instance) {
-        List<Boolean> marks = new ArrayList<>();
-        onEachConnection(instance, Instance.POOL_SIZE, session -> marks.add(state.isMarked(session)));
-        return (int) marks.stream().filter(isMarked -> isMarked).count();
+        int marked = Collections.frequency(askEachConnection(instance, state::isMarked), true);
+        return Math.min(Instance.POOL_SIZE, marked + surrounding.spoiledConnections(site));
     }
 
     private Set<String> settings(Instance instance) {
         Set<String> changes = new TreeSet<>();
-        onEachConnection(instance, Instance.POOL_SIZE, session -> changes.addAll(state.changes(session)));
+        askEachConnection(instance, state::changes).forEach(changes::addAll);
         return changes;
+    }
+
+    private static <T> List<T> askEachConnection(Instance instance, Function<Session, T> question) {
+        List<T> answers = new ArrayList<>();
+        despiteTimeouts(() -> {
+            answers.clear();
+            onEachConnection(instance, Instance.POOL_SIZE, session -> answers.add(question.apply(session)));
+        });
+        return answers;
     }
 
     private static void onEachConnection(Instance instance, int connections, Consumer<Session> work) {

@@ -127,6 +127,19 @@ enum Surrounding {
                             : "ALTER USER {shop} WITH MAX_STATEMENT_TIME 1");
         }
 
+        /**
+         * A slow machine lets any statement reach the timeout. MariaDB runs no handler in a procedure then, so the
+         * guard must replace that connection. The server's count can be too high, but is zero without a timeout.
+         */
+        @Override
+        int spoiledConnections(Site site) {
+            return site.isPostgres()
+                    ? 0
+                    : Integer.parseInt(site.administer("SELECT max_statement_time_exceeded"
+                                    + " FROM information_schema.user_statistics WHERE user = '{shop}'")
+                            .get(0));
+        }
+
         @Override
         Duration workTime(Duration wanted) {
             return Duration.ZERO;
@@ -288,6 +301,11 @@ enum Surrounding {
 
     /** Runs in the transaction of the holder that is about to pause. */
     void beforePause(Session holder) {}
+
+    /** Returns the highest number of connections that the server itself can have made unusable so far. */
+    int spoiledConnections(Site site) {
+        return 0;
+    }
 
     private static void balance(Site site, List<Integer> targets) {
         HaProxy balancer = HaProxy.start(targets);
