@@ -1,6 +1,7 @@
 package io.reactivelock.command;
 
 import static io.reactivelock.command.Scene.PATIENCE;
+import static io.reactivelock.command.Scene.PATIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -76,7 +77,7 @@ class MySqlManualTest {
         Commands(MySqlServer server) {
             this.server = server;
             admin = server.rootIn(server.newDatabase());
-            guard = MySqlFencingGuard.create(factory(admin));
+            guard = MySqlFencingGuard.create(factory(admin), PATIENT);
             admin.execute("CREATE TABLE stock (sku INT PRIMARY KEY, units INT)", "INSERT INTO stock VALUES (7, 10)");
             guard.createSchema()
                     .then(guard.enforce("stock", "CONCAT('item:', sku)"))
@@ -111,16 +112,20 @@ class MySqlManualTest {
 
         @Test
         void theGrantLetsTheApplicationSell() {
-            MySqlLockBackend.create(factory(admin)).createSchema().block(PATIENCE);
+            MySqlLockBackend.create(factory(admin))
+                    .replyTimeout(PATIENCE)
+                    .createSchema()
+                    .block(PATIENCE);
             MySqlDatabase shop = server.newUser(admin, "SELECT");
-            R2dbcFencingGuard ofShop = MySqlFencingGuard.create(factory(shop));
+            R2dbcFencingGuard ofShop = MySqlFencingGuard.create(factory(shop), PATIENT);
             assertThatThrownBy(() -> ofShop.verifySchema().block(PATIENCE)).isInstanceOf(RuntimeException.class);
 
             admin.execute(statements(ManualCommand.MYSQL_GRANTS)[0]
                     .replace("shop.*", admin.name() + ".*")
                     .replace("TO shop", "TO " + shop.username()));
 
-            LockClient locks = LockClient.create(MySqlLockBackend.create(factory(shop)));
+            LockClient locks =
+                    LockClient.create(MySqlLockBackend.create(factory(shop)).replyTimeout(PATIENCE));
             LockRequest item = LockRequest.of("item:7").leaseTime(PATIENCE).waitTime(PATIENCE);
             ofShop.withLock(locks, item, lease -> ofShop.update(SALE, it -> it))
                     .then(locks.close())
@@ -144,7 +149,7 @@ class MySqlManualTest {
                     Statement statement = paused.createStatement()) {
                 statement.execute("CALL fencing_guard_enter(CONCAT(HEX('item:7'), ':" + token + ":" + HOLDER
                         + ":0,'), 'begin', 5, 0)");
-                MySqlFencingGuard.create(factory(server.newUser(admin, RIGHTS)))
+                MySqlFencingGuard.create(factory(server.newUser(admin, RIGHTS)), PATIENT)
                         .advance("item:7", token(token + 1))
                         .block(PATIENCE);
                 return paused.isValid((int) PATIENCE.toSeconds());
@@ -166,8 +171,9 @@ class MySqlManualTest {
         @Test
         void theWiderColumnKeepsALongResult() {
             String result = "a".repeat(100_000);
-            Mono<String> call =
-                    Once.create(factory(admin), "shop").maxResult(200_000).remember("id", tx -> Mono.just(result));
+            Mono<String> call = Once.create(factory(admin), "shop", PATIENT)
+                    .maxResult(200_000)
+                    .remember("id", tx -> Mono.just(result));
             assertThatThrownBy(() -> call.block(PATIENCE)).isInstanceOf(RuntimeException.class);
 
             admin.execute(statements(ManualCommand.MYSQL_LONG_RESULTS));
@@ -177,7 +183,7 @@ class MySqlManualTest {
 
         @Test
         void anotherProgramTakesTheLockOfATransaction() throws SQLException {
-            TransactionLock locks = TransactionLock.create(factory(admin));
+            TransactionLock locks = TransactionLock.create(factory(admin), PATIENT);
             locks.createSchema().block(PATIENCE);
             Mono<String> attempt = locks.tryWithLock(List.of("room:7"), tx -> Mono.just("free"));
 
@@ -195,12 +201,13 @@ class MySqlManualTest {
         @Test
         void theRemovalLeavesOnlyTheObjectsOfTheUserAndOfOtherGuards() throws IOException {
             MySqlLockBackend.create(factory(admin))
+                    .replyTimeout(PATIENCE)
                     .createSchema()
-                    .then(TransactionLock.create(factory(admin)).createSchema())
+                    .then(TransactionLock.create(factory(admin), PATIENT).createSchema())
                     .block(PATIENCE);
             MySqlDatabase other = server.rootIn(server.newDatabase());
             other.execute("CREATE TABLE ours (id INT)", "CREATE TABLE theirs (id INT)");
-            R2dbcFencingGuard ofOther = MySqlFencingGuard.create(factory(other));
+            R2dbcFencingGuard ofOther = MySqlFencingGuard.create(factory(other), PATIENT);
             guard.enforce(other.name() + ".ours", "id")
                     .then(ofOther.createSchema())
                     .then(ofOther.enforce("theirs", "id"))

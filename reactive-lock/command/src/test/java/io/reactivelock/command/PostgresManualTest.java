@@ -1,6 +1,7 @@
 package io.reactivelock.command;
 
 import static io.reactivelock.command.Scene.PATIENCE;
+import static io.reactivelock.command.Scene.PATIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,7 +10,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.tools.TransactionLock;
@@ -42,7 +42,7 @@ class PostgresManualTest {
     private static PostgresServer server;
 
     private final Psql owner = Psql.inNewDatabase(server);
-    private final R2dbcFencingGuard guard = R2dbcFencingGuard.create(owner.factory());
+    private final R2dbcFencingGuard guard = R2dbcFencingGuard.create(owner.factory(), PATIENT);
 
     PostgresManualTest() throws IOException {
         guard.createSchema().block(PATIENCE);
@@ -122,16 +122,20 @@ class PostgresManualTest {
 
     @Test
     void theGrantsLetTheApplicationSellAndEndTheSessionOfAnotherRole() throws IOException, SQLException {
-        PostgresLockBackend.create(owner.factory()).createSchema().block(PATIENCE);
+        PostgresLockBackend.create(owner.factory())
+                .replyTimeout(PATIENCE)
+                .createSchema()
+                .block(PATIENCE);
         Psql shop = owner.newRole("shop");
         Psql other = owner.newRole("shop_owner");
         owner.run("REVOKE ALL ON SCHEMA public FROM PUBLIC; GRANT ALL ON stock TO shop");
-        R2dbcFencingGuard ofShop = R2dbcFencingGuard.create(shop.factory());
+        R2dbcFencingGuard ofShop = R2dbcFencingGuard.create(shop.factory(), PATIENT);
         assertThatThrownBy(() -> ofShop.verifySchema().block(PATIENCE)).isInstanceOf(RuntimeException.class);
 
         owner.run(ManualCommand.POSTGRES_GRANTS.text());
 
-        LockClient locks = LockClient.create(PostgresLockBackend.create(shop.factory()));
+        LockClient locks =
+                LockClient.create(PostgresLockBackend.create(shop.factory()).replyTimeout(PATIENCE));
         LockRequest item = LockRequest.of("item:7").leaseTime(PATIENCE).waitTime(PATIENCE);
         ofShop.withLock(
                         locks,
@@ -166,8 +170,8 @@ class PostgresManualTest {
 
     @Test
     void anotherProgramTakesTheLockOfATransaction() throws SQLException {
-        Mono<String> attempt =
-                TransactionLock.create(owner.factory()).tryWithLock(List.of("room:7"), tx -> Mono.just("free"));
+        Mono<String> attempt = TransactionLock.create(owner.factory(), PATIENT)
+                .tryWithLock(List.of("room:7"), tx -> Mono.just("free"));
 
         try (Connection program = inTransaction(owner, ManualCommand.POSTGRES_TRANSACTION_LOCK.text())) {
             assertThat(attempt.block(PATIENCE)).isNull();
@@ -179,7 +183,10 @@ class PostgresManualTest {
 
     @Test
     void theRemovalLeavesOnlyTheObjectsOfTheUser() throws IOException {
-        PostgresLockBackend.create(owner.factory()).createSchema().block(PATIENCE);
+        PostgresLockBackend.create(owner.factory())
+                .replyTimeout(PATIENCE)
+                .createSchema()
+                .block(PATIENCE);
         owner.run(ManualCommand.POSTGRES_SWITCH.text()
                 + "CREATE TABLE parts (sku int) PARTITION BY LIST (sku); CREATE TABLE part PARTITION OF parts DEFAULT;"
                 + " SELECT fencing_guard_enforce('parts', 'sku');"
@@ -200,7 +207,7 @@ class PostgresManualTest {
     }
 
     private static void takeOverBriefly(Psql login) {
-        R2dbcFencingGuard.create(login.factory(), FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(500)))
+        R2dbcFencingGuard.create(login.factory(), PATIENT.lockTimeout(Duration.ofMillis(500)))
                 .advance("item:7", token(2 * NOW))
                 .block(PATIENCE);
     }

@@ -1,6 +1,7 @@
 package io.reactivelock.command;
 
 import static io.reactivelock.command.Scene.PATIENCE;
+import static io.reactivelock.command.Scene.PATIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
@@ -128,7 +129,7 @@ class RlockManualTest {
     void anOperatorFindsAndFreesAStuckLock() throws IOException {
         String name = "invoice:monthly-run";
         Psql shop = Psql.inNewDatabase(PostgresServer.shared());
-        R2dbcFencingGuard guard = R2dbcFencingGuard.create(shop.factory());
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(shop.factory(), PATIENT);
         Lease stuck = hold(name);
         guard.createSchema().then(guard.advance(name, stuck.token())).block(PATIENCE);
         LockClient other = LockClient.create(RedisLockBackend.create(redis.uri()));

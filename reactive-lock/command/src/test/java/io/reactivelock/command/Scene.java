@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.testservers.RedisServer;
@@ -24,6 +25,9 @@ import reactor.core.publisher.Mono;
 /** One lock name on a real Redis, a folder for the traces of programs, and a rival client. */
 final class Scene implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
+
+    /** The creation of a schema can outlast the default reply timeout on a busy machine. */
+    static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults().replyTimeout(PATIENCE);
 
     /** Ignores TERM, and has a child, an orphan, an orphan in its own session, and a child without variables. */
     static final String STUBBORN = """
