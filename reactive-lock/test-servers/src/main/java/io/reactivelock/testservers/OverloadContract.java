@@ -16,6 +16,8 @@ import reactor.util.Loggers;
  *
  * <p>The proxy delays each reply, so that the backend's connections set its capacity, and not the machine. A backend
  * that sends many requests on one connection has no such limit. Its capacity is then the rate of sixteen callers.
+ * The load never exceeds a quarter of the rate without the delay, unless that is less than one call a second. A busy
+ * machine thus gets less than 70 %, and keeps a reserve for the time when it becomes busier still.
  */
 public interface OverloadContract {
     /** Returns the proxy between {@link #backend()} and its server. */
@@ -42,9 +44,11 @@ public interface OverloadContract {
     default void recoversFromAPause() {
         try (LockLoad load = new LockLoad(LockClient.create(backend()))) {
             load.connect();
+            double ofMachine = load.measureCapacity();
             proxy().delayReplies(Duration.ofMillis(200));
             double capacity = load.measureCapacity();
-            load.start(0.7 * capacity);
+            double rate = Math.min(0.7 * capacity, Math.max(1, ofMachine / 4));
+            load.start(rate);
             assertThat(load.awaitSteadyRate(Duration.ofMinutes(2)))
                     .as("a steady rate before the pause")
                     .isPresent();
@@ -62,9 +66,11 @@ public interface OverloadContract {
             load.stop();
             proxy().heal();
 
-            Loggers.getLogger(getClass())
-                    .info("Capacity: {} calls a second; recovery: {}; logins: {}", (int) capacity, recovery, logins);
-            assertThat(recovery).as("a steady rate after the pause").isPresent();
+            String rates = (int) rate + " calls a second, of a capacity of " + (int) capacity;
+            Loggers.getLogger(getClass()).info("Load: {}; recovery: {}; logins: {}", rates, recovery, logins);
+            assertThat(recovery)
+                    .as("a steady rate after the pause, at %s", rates)
+                    .isPresent();
             long pause = LockLoad.LONGER_THAN_ALL_TIMEOUTS.toSeconds();
             long most = logsInForEachTimeout() ? calls * (pause / 5 + 1) : 50;
             assertThat(logins).as("logins from the pause to the recovery").isLessThanOrEqualTo(most);
