@@ -10,13 +10,16 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tries the examples of the released pages and Javadoc, unchanged, on today's library. */
 @Tag("nightly")
+@Timeout(value = 1, unit = TimeUnit.HOURS) // the compilers need more than ten minutes on a busy machine
 class ReleasedSnippetsTest {
     private static final List<Snippet> RELEASED = new ArrayList<>();
 
