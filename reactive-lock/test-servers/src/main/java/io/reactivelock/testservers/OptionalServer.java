@@ -42,6 +42,19 @@ public final class OptionalServer {
     /** SQL Server, configured by an R2DBC URL. It has no emulator. */
     public static final OptionalServer SQL_SERVER = new OptionalServer("sqlserver", null, "");
 
+    /**
+     * Both emulators run on Node.js, which closes a connection that is idle for five seconds. On a slow machine, that
+     * close meets the client's next request. Neither emulator has a working option for it.
+     */
+    private static final String KEEP_ALIVE = """
+            const server = require('http').Server.prototype;
+            const listen = server.listen;
+            server.listen = function (...options) {
+              this.keepAliveTimeout = 0;
+              return listen.apply(this, options);
+            };
+            """;
+
     private final String id;
     private final @Nullable Executable emulator;
     private final String address;
@@ -107,7 +120,9 @@ public final class OptionalServer {
         command.addAll(flags);
         command.add(String.valueOf(port));
         Path directory = Files.createTempDirectory("reactive-lock-" + id + "-");
-        new ServerProcess(port, directory, command, Map.of()).awaitPort();
+        Path script = Files.writeString(directory.resolve("keep-alive.cjs"), KEEP_ALIVE);
+        String preload = "--require \"" + script.toString().replace('\\', '/') + "\"";
+        new ServerProcess(port, directory, command, Map.of("NODE_OPTIONS", preload)).awaitPort();
         int reached = ReplyDelay.isSet() ? ReplyDelay.before("127.0.0.1", port).port() : port;
         return String.format(Locale.ROOT, address, reached);
     }
