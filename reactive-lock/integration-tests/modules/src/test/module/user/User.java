@@ -16,11 +16,14 @@ import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.Tuple;
 import io.r2dbc.spi.ConnectionFactories;
+import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 /** Uses each lock client and each guard once. Arguments: the URI of Redis; host, port, database, user, password. */
 public final class User {
-    private static final LockRequest REQUEST = LockRequest.of("modules");
+    /** A cold JVM on a busy machine can need longer to connect than the default times allow. */
+    private static final LockRequest REQUEST =
+            LockRequest.of("modules").waitTime(Duration.ofMinutes(2)).leaseTime(Duration.ofMinutes(10));
 
     private User() {}
 

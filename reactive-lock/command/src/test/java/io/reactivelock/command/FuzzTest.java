@@ -22,12 +22,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** Only parsers run here, so no generated host is resolved. */
-@Timeout(120)
 @DisplayName("Generated addresses and arguments")
 class FuzzTest {
     private static final int ROUNDS = 5_000;

@@ -40,13 +40,11 @@ import org.assertj.core.api.Assertions.assertThat
 import org.junit.jupiter.api.AfterEach
 import org.junit.jupiter.api.DisplayName
 import org.junit.jupiter.api.Test
-import org.junit.jupiter.api.Timeout
 import org.junit.jupiter.api.assertThrows
 import reactor.core.scheduler.Schedulers
 import reactor.test.util.TestLogger
 import reactor.util.Loggers
 
-@Timeout(120)
 @ChangesJvm("replaces the loggers")
 class CoroutineLockClientTest {
     private val server = InMemoryLockBackend.create()

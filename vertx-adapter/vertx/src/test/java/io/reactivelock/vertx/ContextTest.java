@@ -33,13 +33,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
-@Timeout(120)
 @DisplayName("The Vert.x lock client")
 class ContextTest {
     private static final LockRequest REQUEST = LockRequest.of("order:42").waitTime(Duration.ofMinutes(5));

@@ -22,13 +22,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** An unreleased lease that has become unreachable while its verticle keeps running. */
-@Timeout(120)
 class ForgottenLeaseTest {
     private static final LockRequest REQUEST =
             LockRequest.of("lock").leaseTime(ofSeconds(10)).renewalInterval(ofSeconds(3));

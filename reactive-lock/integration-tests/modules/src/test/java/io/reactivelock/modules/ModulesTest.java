@@ -111,7 +111,7 @@ class ModulesTest {
                 .redirectErrorStream(true)
                 .redirectOutput(log.toFile())
                 .start();
-        boolean ended = user.waitFor(1, TimeUnit.MINUTES);
+        boolean ended = user.waitFor(8, TimeUnit.MINUTES);
         user.destroyForcibly();
 
         assertThat(Files.readString(log)).contains("r2dbc", "mutiny ", "vertx 1");

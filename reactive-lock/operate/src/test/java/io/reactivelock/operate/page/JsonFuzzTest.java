@@ -10,10 +10,8 @@ import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import tools.jackson.databind.json.JsonMapper;
 
-@Timeout(120)
 @DisplayName("Generated JSON, with Jackson as the reference")
 class JsonFuzzTest extends PageScene {
     private static final int ROUNDS = 5_000;

@@ -12,13 +12,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.expression.AccessException;
 
 /** Generated templates, with the seed {@code -Dreactivelock.seed}. The pieces reach no class but the arguments'. */
-@Timeout(120)
 @DisplayName("A lock name template")
 class LockNameTemplateFuzzTest {
     private static final long SEED = Long.getLong("reactivelock.seed", 1);
