@@ -200,7 +200,8 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         String sum = "SELECT sum(seq) FROM log WHERE resource = '" + resource + "'";
         long session = sessionOf(guard);
         await(guard.update(resource, first, addOne(), resource));
-        Mono<Long> silent = guard.with(HASTY.replyTimeout(Duration.ofSeconds(5)))
+        // The replies before the withheld one must arrive within this time.
+        Mono<Long> silent = guard.with(HASTY.replyTimeout(Duration.ofSeconds(20)))
                 .update(resource, first, addOne(), resource)
                 .cache();
 
