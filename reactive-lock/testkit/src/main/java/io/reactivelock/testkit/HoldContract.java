@@ -90,7 +90,9 @@ interface HoldContract extends LockSubjectSource {
     @DisplayName("B7: a lease that the server revoked is lost at the next renewal, for every subscriber")
     default void noticesThatTheLockWasTaken() {
         try (Scene scene = new Scene(this)) {
-            Lease lease = scene.await(scene.client.acquire(scene.renewingRequest()));
+            // In a store of records, the observer reads and then writes, and needs a gap between two renewals for both.
+            Duration interval = leaseTime().dividedBy(5).multipliedBy(Rounds.of(1, 50));
+            Lease lease = scene.await(scene.client.acquire(scene.request().renewalInterval(interval)));
             scene.await(scene.observer.release(scene.name, lease.token().holder()));
             scene.takeWhenFree(scene.request().leaseTime());
             LeaseLoss loss = scene.await(lease.lost());
