@@ -85,13 +85,25 @@ class ZooKeeperContractTest
         return leaseTime;
     }
 
-    /** A closing backend gives its lease to a new session, which has only the rest of the lease time to connect. */
     @Test
     @Override
     @DisplayName("C10: a lease survives the closing of its backend and expires after its lease time")
     public void keepsALeaseWhoseBackendWasClosed() {
-        leaseTime = Duration.ofSeconds(ReplyDelay.isSet() ? 20 : 2);
+        leaveTimeForANewSession();
         WaitQueueContract.super.keepsALeaseWhoseBackendWasClosed();
+    }
+
+    @Test
+    @Override
+    @DisplayName("H20: a process that tries once takes an expired lock; it takes no lock before its end")
+    public void servesAProcessThatTriesOnce() {
+        leaveTimeForANewSession();
+        ShortLivedProcessContract.super.servesAProcessThatTriesOnce();
+    }
+
+    /** A closing backend gives its lease to a new session, which has only the rest of the lease time to connect. */
+    private void leaveTimeForANewSession() {
+        leaseTime = Duration.ofSeconds(ReplyDelay.isSet() ? 20 : 2);
     }
 
     /** Outlasts a test, and stays well below the session's limit. */
