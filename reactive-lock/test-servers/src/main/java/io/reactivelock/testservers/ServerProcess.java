@@ -7,7 +7,6 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -18,9 +17,6 @@ import java.util.concurrent.TimeUnit;
  */
 final class ServerProcess implements AutoCloseable {
     private static final int SHOWN_LOG_CHARACTERS = 8_000;
-
-    /** RabbitMQ needs more than three minutes on a busy machine. A test's own timeout would hide the server's log. */
-    private static final Duration LONGEST_START = Duration.ofMinutes(8);
 
     private final int port;
     private final Path directory;
@@ -68,11 +64,10 @@ final class ServerProcess implements AutoCloseable {
         });
     }
 
-    /** Repeats the check until it passes. Closes the server and throws if it exits or is not ready in time. */
+    /** Repeats the check until it passes. Closes the server and throws if it exits or is not ready after 8 minutes. */
     void await(Question question) throws IOException {
         IOException last = null;
-        long start = System.nanoTime();
-        while (System.nanoTime() - start < LONGEST_START.toNanos()) {
+        for (int tries = 0; tries < 9_600; tries++) {
             try {
                 question.ask();
                 return;
