@@ -137,12 +137,15 @@ final class InstalledSchema {
                                 + " ignores fencing_guard_ends_no_session, and its transactions do not notice a"
                                 + " disabled trigger. Run createSchema() or its SQL script, and restart");
                     }
+                    hasAsked = true;
                 })
-                .map(Reply::text)
-                .doOnSuccess(found -> hasAsked = true);
+                .map(Reply::text);
     }
 
-    /** Asks once, because a missing routine would abort the transaction. A failed transaction enters nothing. */
+    /**
+     * Asks until a session has found the guard, because a missing routine would abort the transaction. A failed
+     * transaction enters nothing.
+     */
     Mono<Void> learnVersion(Link<?> link) {
         return hasAsked
                 ? Mono.empty()
