@@ -20,6 +20,7 @@ import io.reactivelock.testservers.PostgresServer;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
+import java.sql.Blob;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -199,11 +200,15 @@ class BareDriverTest {
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
 
         private DataSource source(String driver) {
+            return source(driver, "");
+        }
+
+        private DataSource source(String driver, String options) {
             MySqlDatabase database = SERVER.server().newDatabase();
             database.execute("CREATE TABLE sale (id int PRIMARY KEY)", "INSERT INTO sale VALUES (1), (2), (3)");
             return new DriverManagerDataSource(
-                    "jdbc:%s://%s:%d/%s?useSSL=false&allowMultiQueries=true"
-                            .formatted(driver, database.host(), database.port(), database.name()),
+                    "jdbc:%s://%s:%d/%s?useSSL=false&allowMultiQueries=true%s"
+                            .formatted(driver, database.host(), database.port(), database.name(), options),
                     database.username(),
                     database.password());
         }
@@ -302,9 +307,33 @@ class BareDriverTest {
                     Statement::executeBatch);
         }
 
-        /** Lets a later holder advance between two uses of one statement of Connector/J. */
+        @Test
+        void fencesTheWritesOfAnEmulatedLocator() throws SQLException {
+            DataSource bare = source("mysql", "&emulateLocators=true");
+            JdbcTemplate other = new JdbcTemplate(bare);
+            other.execute("ALTER TABLE sale ADD receipt blob; UPDATE sale SET receipt = 'abc'");
+            List<Blob> receipts = new ArrayList<>();
+
+            assertStale(
+                    bare,
+                    statement -> {
+                        ResultSet row = statement.executeQuery("SELECT id, 'receipt' AS data FROM sale WHERE id = 1");
+                        row.next();
+                        receipts.add(row.getBlob(2));
+                        receipts.get(0).setBytes(1, new byte[] {'x'});
+                    },
+                    statement -> receipts.get(0).truncate(1));
+
+            assertThat(other.queryForObject("SELECT CAST(receipt AS CHAR) FROM sale WHERE id = 1", String.class))
+                    .isEqualTo("xbc");
+        }
+
         private void assertStale(Use whileValid, Use whileStale) throws SQLException {
-            DataSource bare = source("mysql");
+            assertStale(source("mysql"), whileValid, whileStale);
+        }
+
+        /** Lets a later holder advance between two uses of one statement of Connector/J. */
+        private void assertStale(DataSource bare, Use whileValid, Use whileStale) throws SQLException {
             JdbcFencingGuard guard = guard(bare);
 
             blocking.runWithLock(request, lease -> {
