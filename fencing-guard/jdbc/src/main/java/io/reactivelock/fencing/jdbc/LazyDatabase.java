@@ -51,7 +51,14 @@ final class LazyDatabase {
 
     Database of(Connection connection) throws SQLException {
         Database known = found.get();
-        return known != null ? known : of(Product.of(connection));
+        if (known != null) {
+            return known;
+        }
+        Product product = Product.of(connection);
+        if (product == Product.POSTGRESQL) {
+            JdbcConnections.warnOfOpenSetUp(source);
+        }
+        return of(product);
     }
 
     Database of(Product product) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
@@ -19,9 +20,15 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.datasource.DelegatingDataSource;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
 
 /** Without auto-commit, HikariCP lends a connection inside the transaction of its own statements. (E5) */
 @Tag("nightly")
+@ChangesJvm("replaces the loggers")
 class PoolSetUpTest {
     private final Database database = Database.shared();
     private final String resource = UUID.randomUUID().toString();
@@ -84,6 +91,23 @@ class PoolSetUpTest {
                     .as("only the holder's row")
                     .isOne();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void warnsOfAWrappedPoolUnlessItIsolatesItsStatements(boolean isolates) {
+        pool.setConnectionInitSql("SET application_name = 'till'");
+        pool.setIsolateInternalQueries(isolates);
+        TestLogger log = new TestLogger();
+        Loggers.useCustomLoggers(name -> log);
+        try {
+            JdbcFencingGuard.create(new DelegatingDataSource(pool)).verifySchema();
+        } finally {
+            Loggers.resetLoggerFactory();
+        }
+
+        assertThat(log.getErrContent().contains("leaves its own statements uncommitted"))
+                .isEqualTo(!isolates);
     }
 
     private void writeUnderLock() throws SQLException {

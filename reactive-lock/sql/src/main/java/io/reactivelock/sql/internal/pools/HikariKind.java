@@ -63,6 +63,12 @@ final class HikariKind implements PoolKind {
         return VISIBLE.contains(source.getClass()) && Twin.of(source).sendsWithoutAutoCommit();
     }
 
+    @Override
+    public boolean hasUncommittedSetUp(Object pool) {
+        return VISIBLE.stream().anyMatch(type -> type.isInstance(pool))
+                && Twin.of(pool).sendsWithoutCommit();
+    }
+
     /**
      * Follows a source that replaces its pool to change the login, as Spring Cloud's refresh scope does. It stays with a
      * pool while that is open or its login works, because another pool of a router could lead to other locks.
@@ -156,6 +162,11 @@ final class HikariKind implements PoolKind {
                     && (pool.getSchema() != null
                             || pool.getConnectionInitSql() != null
                             || pool.getConnectionTestQuery() != null);
+        }
+
+        /** HikariCP's option for isolation covers its init SQL and its test query, but not its schema. */
+        boolean sendsWithoutCommit() {
+            return sendsWithoutAutoCommit() && (pool.getSchema() != null || !pool.isIsolateInternalQueries());
         }
 
         Connection logIn() throws SQLException {

@@ -27,6 +27,9 @@ public final class JdbcConnections {
     /** A server may have only the protocol of PostgreSQL, and its borrowers must still get their connections. */
     private static final String UNKNOWN_FUNCTION = "42883";
 
+    private static final String OWN_TRANSACTION =
+            "Set isolateInternalQueries, and name the schema with currentSchema in the URL";
+
     private JdbcConnections() {}
 
     /**
@@ -56,23 +59,38 @@ public final class JdbcConnections {
     private static void commitUnlessWritten(Connection lent) throws SQLException {
         int ownLimit = lent.getNetworkTimeout();
         lent.setNetworkTimeout(Runnable::run, SET_UP_MILLIS);
-        boolean hasWritten;
-        try (Statement question = lent.createStatement();
-                ResultSet answer = question.executeQuery("SELECT pg_catalog.txid_current_if_assigned() IS NOT NULL")) {
-            hasWritten = !answer.next() || answer.getBoolean(1);
+        try {
+            if (!hasWritten(lent)) {
+                lent.commit();
+            }
         } catch (SQLException e) {
             if (!UNKNOWN_FUNCTION.equals(e.getSQLState())) {
                 throw e;
             }
-            LOG.warn("This server cannot show whether the pool's own statements have written, so they are rolled back."
-                    + " Set isolateInternalQueries, and name the schema with currentSchema in the URL");
+            HiddenPart.logOnce("This server cannot show whether the pool's own statements have written, so they are"
+                    + " rolled back. " + OWN_TRANSACTION);
             lent.rollback();
-            hasWritten = true; // nothing is left to commit
-        }
-        if (!hasWritten) {
-            lent.commit();
         }
         lent.setNetworkTimeout(Runnable::run, ownLimit);
+    }
+
+    private static boolean hasWritten(Connection lent) throws SQLException {
+        try (Statement question = lent.createStatement();
+                ResultSet answer = question.executeQuery("SELECT pg_catalog.txid_current_if_assigned() IS NOT NULL")) {
+            return !answer.next() || answer.getBoolean(1);
+        }
+    }
+
+    /**
+     * Warns of a pool for PostgreSQL whose statements {@link #finishSetUp} must leave uncommitted, because a wrapper or a
+     * subclass may have added statements of its own to that transaction.
+     */
+    public static void warnOfOpenSetUp(DataSource source) {
+        if (KnownPools.hideOpenSetUp(source)) {
+            HiddenPart.logOnce("The pool behind " + source.getClass().getName() + " leaves its own statements"
+                    + " uncommitted, so a rollback can undo its settings, and locked work can be refused. "
+                    + OWN_TRANSACTION);
+        }
     }
 
     /** Returns the driver's connection, which stays the same for each borrower. */

@@ -83,6 +83,14 @@ final class KnownPools {
         return false;
     }
 
+    /** Tells whether a wrapper or a subclass hides a pool that leaves its own statements uncommitted. */
+    static boolean hideOpenSetUp(DataSource source) {
+        return !leaveSetUpOpen(source)
+                && behind(source)
+                        .filter(found -> found.kind().hasUncommittedSetUp(found.pool()))
+                        .isPresent();
+    }
+
     static Optional<PoolTwin> twin(DataSource source) throws SQLException {
         for (PoolKind kind : ALL) {
             Optional<PoolTwin> twin = kind.twin(source);

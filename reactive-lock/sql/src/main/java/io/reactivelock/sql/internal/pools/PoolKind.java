@@ -54,6 +54,11 @@ interface PoolKind {
         return false;
     }
 
+    /** Tells whether the settings of a pool of this kind can leave one of its own statements uncommitted. */
+    default boolean hasUncommittedSetUp(Object pool) {
+        return false;
+    }
+
     /** The step after the end of the driver's connection. */
     @FunctionalInterface
     interface Eviction {
