@@ -121,13 +121,22 @@ public final class LockStorm {
     private Mono<Long> hold(Lease lease) {
         grants.incrementAndGet();
         Lease last = holders.put(lease.name(), lease);
-        if (last != null && last.isValid() && lease.isValid()) {
-            violations.add("two holders of " + lease.name() + ": " + last.token() + " and " + lease.token());
-        }
-        if (last != null && last.token().value() >= lease.token().value()) {
-            violations.add("the token did not increase: " + last.token() + ", then " + lease.token());
+        if (last != null) {
+            compare(last, lease);
         }
         return Mono.delay(hold);
+    }
+
+    private void compare(Lease last, Lease lease) {
+        if (last.isValid() && lease.isValid()) {
+            violations.add("two holders of " + lease.name() + ": " + last.token() + " and " + lease.token());
+        }
+        if (last.token().value() > lease.token().value() && !lease.isValid()) {
+            // A thread that stands still for a lease time arrives here after its successor, which stays the newest.
+            holders.replace(lease.name(), lease, last);
+        } else if (last.token().value() >= lease.token().value()) {
+            violations.add("the token did not increase: " + last.token() + ", then " + lease.token());
+        }
     }
 
     /** {@return a description of each overlap of two holders, and of each token that did not increase} */
