@@ -3,6 +3,7 @@ package io.reactivelock.command;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.cluster.SlotHash;
+import io.reactivelock.testservers.Orphans;
 import io.reactivelock.testservers.Ports;
 import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
@@ -72,6 +73,7 @@ class RedisTlsTest extends TlsContract {
                 .redirectOutput(log.toFile())
                 .start();
         try (Scene scene = new Scene(files.folder())) {
+            Orphans.prevent(sentinel.toHandle());
             Scene.await(
                     "the sentinel", () -> scene.lines("sentinel.log").toString().contains("+monitor"));
             checksEachServer("rediss-sentinel://localhost:" + own, "#shop");

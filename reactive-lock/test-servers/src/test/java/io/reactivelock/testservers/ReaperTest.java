@@ -51,6 +51,18 @@ class ReaperTest {
     }
 
     @Test
+    @DisplayName("A test's own process dies with a JVM that is killed, even if that process is stopped")
+    void endsAStoppedProcessOfAKilledJvm() throws Exception {
+        Process jvm = OtherJvm.start(ProcessOwner.class);
+        long pid = Long.parseLong(jvm.inputReader(StandardCharsets.UTF_8).readLine());
+        ProcessHandle process = ProcessHandle.of(pid).orElseThrow();
+
+        jvm.destroyForcibly().waitFor();
+
+        assertThat(process.onExit()).succeedsWithin(PATIENCE);
+    }
+
+    @Test
     @DisplayName("Closing a server ends its children too")
     void endsTheChildrenOfAClosedServer(@TempDir Path parent) throws Exception {
         Path directory = Files.createDirectory(parent.resolve("server"));
@@ -86,6 +98,19 @@ class ReaperTest {
 
         assertThat(server.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).isTrue();
         assertThat(directory).doesNotExist();
+    }
+
+    /** Starts a process, stops it, and prints its id. Then waits to be killed. */
+    static final class ProcessOwner {
+        private ProcessOwner() {}
+
+        public static void main(String[] arguments) throws IOException, InterruptedException {
+            Process process = new ProcessBuilder("sleep", "600").start();
+            Orphans.prevent(process.toHandle());
+            new ProcessBuilder("kill", "-STOP", Long.toString(process.pid())).start().waitFor();
+            System.out.println(process.pid());
+            System.in.read();
+        }
     }
 
     /**

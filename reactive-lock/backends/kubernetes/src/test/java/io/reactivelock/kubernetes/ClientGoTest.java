@@ -14,6 +14,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.testservers.KubernetesExtension;
 import io.reactivelock.testservers.KubernetesServer;
+import io.reactivelock.testservers.Orphans;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.io.IOException;
@@ -245,6 +246,7 @@ class ClientGoTest {
         builder.environment().clear();
         Manager manager = new Manager(builder.start(), log);
         managers.add(manager);
+        Orphans.prevent(manager.process.toHandle());
         await(() -> manager.logs("attempting to acquire"));
         return manager;
     }

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.reactivelock.testservers.KubernetesExtension;
+import io.reactivelock.testservers.Orphans;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.TcpProxy;
 import java.io.IOException;
@@ -31,6 +32,7 @@ import reactor.core.publisher.Mono;
 @Timeout(value = 1, unit = TimeUnit.HOURS) // each wait has its own limit
 class ThreeProcessesTest {
     private static final int ROUNDS = Boolean.getBoolean("reactivelock.long") ? 10 : 3;
+    private static final int MOST_FURTHER_STOPS = 30;
 
     private final TestNamespace namespace = new TestNamespace();
     private final String key = "counter:" + newHolder();
@@ -78,10 +80,7 @@ class ThreeProcessesTest {
         processes.forEach(this::awaitStart);
         await(() -> !writes().isEmpty());
         for (int round = 0; round < ROUNDS; round++) {
-            Write stopped = latestTerm();
-            signal(stopped, "STOP");
-            awaitSuccessor(stopped);
-            signal(stopped, "CONT");
+            stopLeaderForATerm();
 
             Write killed = latestTerm();
             kill(processes.get(killed.writer));
@@ -99,14 +98,20 @@ class ThreeProcessesTest {
             namespace.delete(Candidate.ELECTION);
             awaitSuccessor(deleted);
         }
+        // A stop causes a stale write only between a check and its write. On a slow machine, most stops miss that time.
+        int furtherStops = 0;
+        while (furtherStops < MOST_FURTHER_STOPS && lost(writes()) == 0 && redis.exists(key + ":refused") == 0) {
+            stopLeaderForATerm();
+            furtherStops++;
+        }
         processes.forEach(ThreeProcessesTest::kill);
 
         List<Write> writes = writes();
-        long lost = writes.size() - writes.get(writes.size() - 1).value;
+        long lost = lost(writes);
         System.out.printf(
                 "Guard %s: %d faults, %d terms, %d writes, %d lost, %s refused%n",
                 guarded,
-                4 * ROUNDS,
+                4 * ROUNDS + furtherStops,
                 writes.stream().map(Write::token).distinct().count(),
                 writes.size(),
                 lost,
@@ -114,8 +119,19 @@ class ThreeProcessesTest {
         return lost;
     }
 
+    private static long lost(List<Write> writes) {
+        return writes.size() - writes.get(writes.size() - 1).value;
+    }
+
+    private void stopLeaderForATerm() throws IOException {
+        Write stopped = latestTerm();
+        signal(stopped, "STOP");
+        awaitSuccessor(stopped);
+        signal(stopped, "CONT");
+    }
+
     private Process start(int index, boolean guarded) throws IOException {
-        return new ProcessBuilder(
+        Process candidate = new ProcessBuilder(
                         Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                         "-XX:TieredStopAtLevel=1",
                         "-cp",
@@ -132,6 +148,8 @@ class ThreeProcessesTest {
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
+        Orphans.prevent(candidate.toHandle()); // a stopped candidate does not notice the end of its input
+        return candidate;
     }
 
     /** Keeps the start of a JVM out of the wait for a leader. */

@@ -2,6 +2,7 @@ package io.reactivelock.consumers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.testservers.Orphans;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -29,6 +30,7 @@ final class Instance implements AutoCloseable {
     Instance(Program program, Path output, String... arguments) throws IOException {
         this.output = output;
         this.process = program.start("shop.Shop", output, arguments);
+        Orphans.prevent(process.toHandle());
     }
 
     /** Waits until the application has printed a pattern so many times, and returns its last group. */
