@@ -8,15 +8,18 @@ import java.net.Socket;
 
 /** A client for ZooKeeper's four-letter admin commands. */
 final class FourLetterWord {
-    private static final int PATIENCE_MILLIS = 5_000;
+    /** The limit for a question that the caller repeats, or that can go to a paused server. */
+    static final int BRIEF_MILLIS = 5_000;
+
+    static final int PATIENCE_MILLIS = 120_000;
 
     private FourLetterWord() {}
 
     /** {@return the reply, or an empty string if the server does not reply} */
-    static String ask(String host, int port, String word) {
+    static String ask(String host, int port, String word, int limitMillis) {
         try (Socket socket = new Socket()) {
-            socket.setSoTimeout(PATIENCE_MILLIS);
-            socket.connect(new InetSocketAddress(host, port), PATIENCE_MILLIS);
+            socket.setSoTimeout(limitMillis);
+            socket.connect(new InetSocketAddress(host, port), limitMillis);
             socket.getOutputStream().write(word.getBytes(UTF_8));
             return new String(socket.getInputStream().readAllBytes(), UTF_8);
         } catch (IOException e) {

@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 
 /** A probe that reads a server's name and version without a client library. */
 final class RedisProbe {
-    private static final int TIMEOUT_MILLIS = 10_000;
+    private static final int TIMEOUT_MILLIS = 120_000;
     /** Valkey reports the compatible Redis version first, and then its own. */
     private static final Pattern VERSION = Pattern.compile("(redis|valkey)_version:(\\S+)");
 

@@ -10,7 +10,7 @@ import java.util.List;
  */
 public final class SlotMove {
     private static final int MANY = 1_000;
-    private static final int TIMEOUT_MILLIS = 10_000;
+    private static final int TIMEOUT_MILLIS = 120_000;
 
     private final RedisAdmin admin;
     private final int slot;

@@ -109,7 +109,7 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
     /** {@return the index of the leader, or empty while there is no leader} */
     public OptionalInt leader() {
         return IntStream.range(0, members().size())
-                .filter(i -> ask(i, "srvr").contains("Mode: leader"))
+                .filter(i -> ask(i, "srvr", FourLetterWord.BRIEF_MILLIS).contains("Mode: leader"))
                 .findFirst();
     }
 
@@ -121,8 +121,12 @@ public final class ZooKeeperEnsemble implements AutoCloseable {
      * @return the reply, or an empty string if the member is not running
      */
     public String ask(int member, String word) {
+        return ask(member, word, FourLetterWord.PATIENCE_MILLIS);
+    }
+
+    private String ask(int member, String word, int limitMillis) {
         String[] address = members().get(member).split(":", -1);
-        return FourLetterWord.ask(address[0], Integer.parseInt(address[1]), word);
+        return FourLetterWord.ask(address[0], Integer.parseInt(address[1]), word, limitMillis);
     }
 
     /**

@@ -153,7 +153,7 @@ public final class ZooKeeperMember implements AutoCloseable {
      * @return the reply, or an empty string if the member is not running
      */
     public String ask(String word) {
-        return FourLetterWord.ask(HOST, port, word);
+        return FourLetterWord.ask(HOST, port, word, FourLetterWord.BRIEF_MILLIS);
     }
 
     /**
