@@ -89,7 +89,7 @@ class LateWritesTest {
                         .replyTimeout(PATIENCE.multipliedBy(2))
                         .lockTimeout(PATIENCE)
                         .idleInTransactionTimeout(PATIENCE));
-        PostgresLockBackend.create(pool).createSchema().block(PATIENCE);
+        PostgresLockBackend.create(pool).replyTimeout(PATIENCE).createSchema().block(PATIENCE);
     }
 
     @AfterEach
@@ -137,8 +137,9 @@ class LateWritesTest {
     }
 
     private void revoke(LockStore store, int leases, boolean fenced, int revocations, int lateWritesEach) {
-        LockBackend backend =
-                store == LockStore.REDIS ? RedisLockBackend.create(redis) : PostgresLockBackend.create(pool);
+        LockBackend backend = store == LockStore.REDIS
+                ? RedisLockBackend.create(redis)
+                : PostgresLockBackend.create(pool).replyTimeout(PATIENCE);
         LockClient locks =
                 LockClient.create(backend, LockClientOptions.defaults().localHandOff(leases, LEASE_TIME));
         LockOperations operations = LockOperations.create(backend).timeout(PATIENCE);

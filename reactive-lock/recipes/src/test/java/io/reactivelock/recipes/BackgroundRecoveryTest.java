@@ -104,7 +104,7 @@ class BackgroundRecoveryTest {
         }
 
         private void createSchema() {
-            PostgresLockBackend owner = backend("postgres");
+            PostgresLockBackend owner = backend("postgres").replyTimeout(PATIENCE);
             owner.createSchema().then(owner.close()).block(PATIENCE);
             run("GRANT ALL ON ALL TABLES IN SCHEMA public TO shop");
         }

@@ -46,13 +46,21 @@ class PostgresFenceTest {
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
     private static final LockRequest REQUEST = LockRequest.of("item:1").waitTime(PATIENCE);
+    private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .replyTimeout(PATIENCE.multipliedBy(2))
+            .lockTimeout(PATIENCE)
+            .idleInTransactionTimeout(PATIENCE);
 
     private final Database database = Database.create(POSTGRES.server());
     private final AtomicInteger statements = new AtomicInteger();
     private final ConnectionPool pool = counting();
-    private final R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
-    private final PostgresLockBackend backend = PostgresLockBackend.create(pool, database.factory());
+    private final R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool, PATIENT);
+    private final PostgresLockBackend backend = backendOn(pool);
     private final LockClient locks = LockClient.create(backend);
+
+    private PostgresLockBackend backendOn(ConnectionPool connections) {
+        return PostgresLockBackend.create(connections, database.factory()).replyTimeout(PATIENCE);
+    }
 
     private ConnectionPool counting() {
         return Database.pool(new Counted(database.factory(), statements), 8);
@@ -102,7 +110,7 @@ class PostgresFenceTest {
     @DisplayName("a fenced purchase takes three statements, or four if guard and locks have separate pools")
     void aFencedPurchaseTakesThreeStatements() {
         ConnectionPool other = counting();
-        LockClient apart = LockClient.create(PostgresLockBackend.create(other, database.factory()));
+        LockClient apart = LockClient.create(backendOn(other));
 
         assertThat(List.of(statementsOf(locks), statementsOf(locks), statementsOf(apart), statementsOf(locks)))
                 .containsExactly(3, 3, 4, 3);
@@ -210,8 +218,7 @@ class PostgresFenceTest {
     @DisplayName("F10: a lease from a local hand-off has its own token, which is not yet advanced")
     void aLocalHandOffDoesNotAdvanceTheFence() {
         LockClient client = LockClient.create(
-                PostgresLockBackend.create(pool, database.factory()),
-                LockClientOptions.defaults().localHandOff(100, Duration.ofMinutes(1)));
+                backendOn(pool), LockClientOptions.defaults().localHandOff(100, Duration.ofMinutes(1)));
         Lease alone = get(client.acquire(REQUEST));
         List<Mono<Lease>> waiting = Stream.generate(
                         () -> fenced(client.acquire(REQUEST)).cache())
@@ -291,7 +298,7 @@ class PostgresFenceTest {
     @Test
     @DisplayName("E1: holders that are paused past their lease lose no update of others")
     void pausedHoldersLoseNoUpdate() {
-        LockClient other = LockClient.create(PostgresLockBackend.create(pool, database.factory()));
+        LockClient other = LockClient.create(backendOn(pool));
         LockRequest request = REQUEST.leaseTime(Duration.ofMillis(300)).withoutRenewal();
         AtomicInteger written = new AtomicInteger();
         Flux.range(0, 60)

@@ -83,7 +83,7 @@ class ShedLockSuiteTest {
     @BeforeAll
     static void connect() {
         pool = Database.empty(PostgresServer.shared()).pool(10);
-        PostgresLockBackend backend = PostgresLockBackend.create(pool);
+        PostgresLockBackend backend = PostgresLockBackend.create(pool).replyTimeout(PATIENCE);
         backend.createSchema().block(PATIENCE);
         postgres = Store.of(backend);
         redis = Store.of(RedisLockBackend.create(RedisServer.shared().uri()));

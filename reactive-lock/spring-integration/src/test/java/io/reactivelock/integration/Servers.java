@@ -35,7 +35,7 @@ final class Servers implements AutoCloseable {
                 .initialSize(0)
                 .maxSize(16)
                 .build());
-        PostgresLockBackend backend = PostgresLockBackend.create(r2dbc);
+        PostgresLockBackend backend = PostgresLockBackend.create(r2dbc).replyTimeout(Worker.PATIENCE);
         backend.createSchema().then(backend.close()).block(Worker.PATIENCE);
     }
 
@@ -44,7 +44,7 @@ final class Servers implements AutoCloseable {
     }
 
     LockBackend postgresBackend() {
-        return PostgresLockBackend.create(r2dbc);
+        return PostgresLockBackend.create(r2dbc).replyTimeout(Worker.PATIENCE);
     }
 
     @Override

@@ -107,7 +107,9 @@ class ReaperTest {
         public static void main(String[] arguments) throws IOException, InterruptedException {
             Process process = new ProcessBuilder("sleep", "600").start();
             Orphans.prevent(process.toHandle());
-            new ProcessBuilder("kill", "-STOP", Long.toString(process.pid())).start().waitFor();
+            new ProcessBuilder("kill", "-STOP", Long.toString(process.pid()))
+                    .start()
+                    .waitFor();
             System.out.println(process.pid());
             System.in.read();
         }

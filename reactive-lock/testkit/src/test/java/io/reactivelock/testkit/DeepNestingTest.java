@@ -25,7 +25,7 @@ class DeepNestingTest {
     }
 
     private static LockRequest named(int level) {
-        return LockRequest.of("level:" + level).leaseTime(Duration.ofHours(1));
+        return LockRequest.of("level:" + level).leaseTime(Duration.ofHours(1)).waitTime(PATIENCE);
     }
 
     private Mono<Integer> one(int level, IntFunction<LockRequest> requests) {

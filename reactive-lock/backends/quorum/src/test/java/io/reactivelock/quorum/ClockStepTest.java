@@ -70,6 +70,6 @@ class ClockStepTest {
                 .map(it -> FaultyLockBackend.around(it, Schedulers.parallel()))
                 .toList();
         SimulatedServers.always(connections.get(server), LockFault.refuse(Kind.TRANSIENT));
-        return QuorumLockBackend.of(connections.toArray(LockBackend[]::new));
+        return QuorumLockBackend.of(connections.toArray(LockBackend[]::new)).replyTimeout(PATIENCE);
     }
 }

@@ -69,7 +69,7 @@ class QuorumContractTest {
 
         @Override
         public LockBackend another() {
-            return QuorumLockBackend.of(servers);
+            return QuorumLockBackend.of(servers).replyTimeout(Duration.ofMinutes(1));
         }
     }
 

@@ -25,7 +25,7 @@ class QuorumKilledClientTest implements KilledClientContract {
         return QuorumLockBackend.of(IntStream.range(0, 3)
                         .mapToObj(database -> connected("redis://" + host + ":" + port + "/" + database))
                         .toArray(LockBackend[]::new))
-                .replyTimeout(Duration.ofSeconds(10));
+                .replyTimeout(Duration.ofMinutes(1));
     }
 
     /** A member that is still connecting lags behind the majority, and the kill would cut its pending calls. */

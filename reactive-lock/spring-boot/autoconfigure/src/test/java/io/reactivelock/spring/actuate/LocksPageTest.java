@@ -261,7 +261,9 @@ class LocksPageTest {
                 + " REVOKE ALL PRIVILEGES ON X.reactive_lock_note FROM X";
         sql.sql("CREATE SCHEMA " + user)
                 .then()
-                .then(PostgresLockBackend.create(ConnectionFactories.get(owner)).createSchema())
+                .then(PostgresLockBackend.create(ConnectionFactories.get(owner))
+                        .replyTimeout(PATIENCE)
+                        .createSchema())
                 .then(sql.sql(rights.replace("X", user)).then())
                 .block(PATIENCE);
         ConnectionFactoryOptions limited = owner.mutate()
