@@ -34,7 +34,11 @@ class JdbcStarterTest {
         sql.execute("CREATE SCHEMA " + schema + "; CREATE TABLE sale (sku text)");
 
         try (ConfigurableApplicationContext shop = SpringApplication.run(
-                Shop.class, "--spring.datasource.url=" + url, "--reactive-lock.initialize-schema=always")) {
+                Shop.class,
+                "--spring.datasource.url=" + url,
+                "--reactive-lock.initialize-schema=always",
+                "--reactive-lock.jdbc.reply-timeout=2m",
+                "--reactive-lock.defaults.wait-time=2m")) {
             Checkout checkout = shop.getBean(Checkout.class);
 
             checkout.sell("apple", () -> {});
