@@ -140,6 +140,27 @@ class EndedSessionsTest extends EntryFixture {
         assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
     }
 
+    /** The loop imitates the worker of a subscription, which takes back the settings of a trigger after each row. */
+    @Test
+    void aReplicatedRaiseKeepsFewSlotsAndEndsAPausedHolder() {
+        database.execute(
+                "INSERT INTO fencing_guard SELECT 'n' || n, 10, repeat('1', 32) FROM generate_series(1, 200) n");
+        Terminal holder = paused();
+        Terminal worker = open(database.factory());
+
+        assertThat(worker.ask("SET session_replication_role = replica; SET lock_timeout = '2min'", "BEGIN", """
+                DO $$DECLARE v_name text; BEGIN
+                    FOR v_name IN SELECT resource FROM fencing_guard LOOP
+                        UPDATE fencing_guard SET token = 20, holder = repeat('0', 32) WHERE resource = v_name;
+                        RESET fencing_guard.revoked;
+                    END LOOP;
+                END$$"""))
+                .isEqualTo(OK);
+
+        assertThat(advisoryLocks(worker)).as("the gate and the holder's key").isEqualTo(2);
+        assertThat(holder.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
     @Test
     void theHolderHasAGraceAndTheLockTimeoutStays() {
         Terminal holder = paused();
