@@ -50,7 +50,10 @@ final class OutlivingLeases {
         return Mono.fromCallable(
                         () -> new Session(connector, Duration.ofNanos(nanos).plusMillis(1), acl))
                 .subscribeOn(Schedulers.boundedElastic())
-                .flatMap(session -> take(session, leases).timeout(PATIENCE).doFinally(end -> session.abandon()));
+                .flatMap(session -> take(session, leases)
+                        .timeout(PATIENCE)
+                        .take(Duration.ofNanos(nanos)) // leases that end meanwhile need no session
+                        .doFinally(end -> session.abandon()));
     }
 
     private static Mono<Void> take(Session session, List<Lease> leases) {

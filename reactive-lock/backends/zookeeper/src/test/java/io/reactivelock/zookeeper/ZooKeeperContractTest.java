@@ -18,7 +18,6 @@ import io.reactivelock.testkit.LockNotesContract;
 import io.reactivelock.testkit.LossSignalsContract;
 import io.reactivelock.testkit.ShortLivedProcessContract;
 import io.reactivelock.testkit.WaitQueueContract;
-import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.ZooKeeperExtension;
 import java.time.Duration;
 import java.util.List;
@@ -103,7 +102,7 @@ class ZooKeeperContractTest
 
     /** A closing backend gives its lease to a new session, which has only the rest of the lease time to connect. */
     private void leaveTimeForANewSession() {
-        leaseTime = Duration.ofSeconds(ReplyDelay.isSet() ? 20 : 2);
+        leaseTime = Duration.ofSeconds(2);
     }
 
     /** Outlasts a test, and stays well below the session's limit. */
