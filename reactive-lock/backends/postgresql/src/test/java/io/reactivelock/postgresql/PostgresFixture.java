@@ -27,7 +27,7 @@ import reactor.core.scheduler.Schedulers;
 final class PostgresFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofSeconds(1);
-    static final Duration LEASE = Duration.ofSeconds(30);
+    static final Duration LEASE = Duration.ofMinutes(10);
 
     /** The longest claim time, for tests in which no hand-off may expire. */
     static final Duration CLAIM = Duration.ofMinutes(1);

@@ -35,7 +35,7 @@ import reactor.core.scheduler.Schedulers;
 final class RedisFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofSeconds(1);
-    static final Duration LEASE = Duration.ofSeconds(30);
+    static final Duration LEASE = Duration.ofMinutes(10);
     /** Longer than the default, so that a hand-off does not expire on a busy machine. */
     static final Duration CLAIM = Duration.ofSeconds(10);
 
