@@ -118,6 +118,7 @@ public final class JdbcFencingGuard implements FencingGuard {
      */
     public Connection fenced(Connection connection) {
         WrappedBorrow.serve(fence());
+        WrappedBorrow.lent(connection);
         return ConnectionHandle.behind(connection) instanceof FencedConnection own && own.isOf(lazyDatabase)
                 ? connection
                 : new FencedConnection(connection, lazyDatabase).proxy();

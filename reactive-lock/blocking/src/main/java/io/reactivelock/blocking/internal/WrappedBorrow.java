@@ -2,6 +2,8 @@ package io.reactivelock.blocking.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,7 +15,7 @@ public final class WrappedBorrow implements AutoCloseable {
 
     private final @Nullable WrappedBorrow outer = CURRENT.get();
     private final Object wrapper;
-    private boolean isServed;
+    private final List<Connection> lent = new ArrayList<>(1);
 
     private WrappedBorrow(Object wrapper) {
         this.wrapper = wrapper;
@@ -29,9 +31,17 @@ public final class WrappedBorrow implements AutoCloseable {
     public static void serve(Object pool) {
         WrappedBorrow borrow = CURRENT.get();
         if (borrow != null) {
-            borrow.isServed = true;
             PoolKeys.addWrapper(pool, borrow.wrapper);
         }
+    }
+
+    /** Notes the connection that a fence has lent on this thread, and returns it. */
+    public static Connection lent(Connection connection) {
+        WrappedBorrow borrow = CURRENT.get();
+        if (borrow != null) {
+            borrow.lent.add(connection);
+        }
+        return connection;
     }
 
     /** Tells whether a fence lies below a connection, as when a wrapper lends one that it has kept. */
@@ -43,8 +53,17 @@ public final class WrappedBorrow implements AutoCloseable {
         }
     }
 
+    /** A closed connection does not count, because a router can borrow one only to look up its target. */
     public boolean isServed() {
-        return isServed;
+        return lent.stream().anyMatch(WrappedBorrow::mayBeOpen);
+    }
+
+    private static boolean mayBeOpen(Connection connection) {
+        try {
+            return !connection.isClosed();
+        } catch (SQLException noAnswer) {
+            return true;
+        }
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.reactivelock.spring.locked;
 
 import io.reactivelock.spring.Locked;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -27,7 +28,7 @@ final class InterfaceProxies {
 
     void check(Class<?> userClass, Class<?> proxyClass) {
         Set<Method> locked = LockedAnnotations.methods(userClass);
-        if (locked.isEmpty()) {
+        if (locked.isEmpty() || Proxy.isProxyClass(userClass)) { // a mapper of MyBatis has only its interfaces' methods
             return;
         }
         Set<Method> reached = Stream.of(proxyClass.getInterfaces())

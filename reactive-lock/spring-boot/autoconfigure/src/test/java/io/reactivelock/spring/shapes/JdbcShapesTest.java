@@ -53,6 +53,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.dao.DataAccessResourceFailureException;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.core.simple.JdbcClient;
 import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
@@ -422,6 +423,80 @@ class JdbcShapesTest {
         assertThat(Site.shared("other").sold("plain", sku)).isEqualTo(2);
     }
 
+    @Test
+    @Tag("nightly")
+    void fencesARouterThatLooksItsTenantUpInAFencedPool() {
+        Site other = Site.shared("other");
+        aboveBean(shop.pool(main), catalog -> new OwnRouter(catalog, shop.pool(other)) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                new JdbcTemplate(catalog).execute("SELECT 1");
+                return super.getConnection();
+            }
+        });
+        String sku = Site.newSku();
+
+        JdbcShop.asTenant("b", () -> {
+            shop.sales().locked(sku, shop.sale("plain", sku));
+            assertThatThrownBy(() -> shop.sales().locked(sku, shop.staleSale(other, sku)))
+                    .isInstanceOf(StaleTokenException.class);
+        });
+
+        assertThat(other.sold("plain", sku)).isOne();
+    }
+
+    @Test
+    @Tag("nightly")
+    void keepsTheSchemaThatHibernatesProviderHasChosenInATransaction() {
+        Site site = Site.create().withGuard();
+        site.execute("CREATE TABLE tenant.plain (LIKE plain INCLUDING ALL)");
+        HikariDataSource manual = shop.pool(site);
+        manual.setAutoCommit(false);
+        startHibernate(new Selecting(manual, manual) {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            public Connection getConnection(String tenant) throws SQLException {
+                return withPath(selectDataSource(tenant).getConnection(), "tenant, public");
+            }
+        });
+        String sku = Site.newSku();
+        Runnable sell = () -> shop.sales().locked(sku, () -> send.accept(Site.sale("plain", sku) + "; COMMIT"));
+
+        sell.run();
+        sell.run();
+
+        assertThat(site.sold("tenant.plain", sku)).isEqualTo(2);
+        assertThat(Applications.pools(shop.context())).containsEntry("further[tenants]", PoolState.HIDDEN);
+    }
+
+    @Test
+    @Tag("nightly")
+    void aQuestionKeepsTheTransactionThatARouterHasBegun() {
+        Site site = Site.create();
+        site.execute("CREATE TABLE tenant.plain (LIKE plain INCLUDING ALL)");
+        HikariDataSource manual = shop.pool(site);
+        manual.setAutoCommit(false);
+        withSecond(beans -> new OwnRouter(manual, manual) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                return withPath(super.getConnection(), "tenant");
+            }
+        });
+        String sku = Site.newSku();
+
+        shop.sales().transactional(sku, shop.sale("plain", sku));
+
+        assertThat(site.sold("tenant.plain", sku)).isOne();
+    }
+
+    private static Connection withPath(Connection connection, String path) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.execute("SET search_path = " + path);
+        }
+        return connection;
+    }
+
     /** Behind an unknown router, the guard cannot ask the tenant's database why it has ended a session. */
     private static Class<?> ofEndedSession(Shape shape) {
         return shape == Shape.TENANT_OF_AN_OWN_ROUTER
@@ -488,11 +563,7 @@ class JdbcShapesTest {
 
         @Override
         public Connection getConnection() throws SQLException {
-            Connection connection = super.getConnection();
-            try (Statement statement = connection.createStatement()) {
-                statement.execute("SET search_path = " + (JdbcShop.TENANT.get() == null ? "public" : "tenant, public"));
-            }
-            return connection;
+            return withPath(super.getConnection(), JdbcShop.TENANT.get() == null ? "public" : "tenant, public");
         }
     }
 }

@@ -29,6 +29,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.r2dbc.connection.DelegatingConnectionFactory;
 import org.springframework.r2dbc.connection.TransactionAwareConnectionFactoryProxy;
+import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
@@ -148,6 +149,30 @@ class R2dbcShapesTest {
         shop.sales().locked("a", asTenant("b", shop.sale("plain", "a"))).block(Site.PATIENCE);
 
         assertThat(bare.sold("plain", "a")).isOne();
+    }
+
+    @Test
+    @Tag("nightly")
+    void fencesARouterThatLooksItsTenantUpInAFencedPool() {
+        Site other = Site.shared("other");
+        ConnectionFactory ofTenant = shop.pool(other);
+        aboveBean(shop.pool(main), catalog -> new Router(catalog, Map.of()) {
+            @Override
+            protected Mono<ConnectionFactory> determineTargetConnectionFactory() {
+                Mono<Void> lookUp =
+                        DatabaseClient.create(catalog).sql("SELECT 1").then();
+                return determineCurrentLookupKey()
+                        .flatMap(tenant -> lookUp.thenReturn(ofTenant))
+                        .defaultIfEmpty(catalog);
+            }
+        });
+        String sku = Site.newSku();
+        Mono<Void> stale = shop.sales().locked(sku, asTenant("b", shop.staleSale(other, sku)));
+
+        shop.sales().locked(sku, asTenant("b", shop.sale("plain", sku))).block(Site.PATIENCE);
+        assertThatThrownBy(() -> stale.block(Site.PATIENCE)).hasStackTraceContaining("is stale");
+
+        assertThat(other.sold("plain", sku)).isOne();
     }
 
     @Test

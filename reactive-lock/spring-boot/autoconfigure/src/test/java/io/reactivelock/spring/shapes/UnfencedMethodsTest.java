@@ -8,6 +8,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Lease;
 import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.LeaderOnly;
@@ -16,6 +17,8 @@ import io.reactivelock.spring.Locked.Fencing;
 import io.reactivelock.spring.internal.pools.PoolReport;
 import io.reactivelock.spring.internal.pools.PoolState;
 import io.reactivelock.spring.shapes.JdbcShapesTest.FinalPool;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -236,6 +239,26 @@ class UnfencedMethodsTest {
         shop.start(onJdbc(Hidden.class), settings);
 
         assertThat(output.getAll()).containsOnlyOnce("$Hidden.sell: Spring proxies only the bean's interfaces");
+    }
+
+    /** A bean that is a proxy of the JDK itself, as a mapper of MyBatis is. */
+    public interface Mapper {
+        @Locked(name = "item", fenced = Fencing.TRUE)
+        boolean isLocked();
+    }
+
+    @Test
+    @Tag("nightly")
+    void locksABeanThatIsAProxyItself() {
+        InvocationHandler calls = (self, method, arguments) -> method.getDeclaringClass() == Mapper.class
+                ? HeldLock.current().isPresent()
+                : method.invoke(this, arguments);
+        Mapper mapper =
+                (Mapper) Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Mapper.class}, calls);
+
+        shop.start(onJdbc().andThen(beans -> beans.registerBean(Mapper.class, () -> mapper)));
+
+        assertThat(shop.context().getBean(Mapper.class).isLocked()).isTrue();
     }
 
     @ParameterizedTest

@@ -96,6 +96,13 @@ final class JdbcPoolFence extends PoolFence {
     /** Lends a connection in the place of the source's own method, which has no arguments or a login. */
     Connection lend(@Nullable Object[] login) throws SQLException {
         WrappedBorrow.serve(source);
+        return WrappedBorrow.lent(lend(login, true));
+    }
+
+    /**
+     * @param mayRepeat false for the second try, because a router can renew its targets for each loan
+     */
+    private Connection lend(@Nullable Object[] login, boolean mayRepeat) throws SQLException {
         PoolState state = access().state();
         if (state == PoolState.FENCED && login.length == 0 && needsNoQuestion()) {
             noteUse();
@@ -124,9 +131,9 @@ final class JdbcPoolFence extends PoolFence {
                 return connection;
             }
         }
-        if (fenceNewTargets.getAsBoolean()) {
+        if (mayRepeat && fenceNewTargets.getAsBoolean()) {
             connection.close();
-            return lend(login);
+            return lend(login, false);
         }
         if (leases.isEmpty()) {
             return judged(connection, leases);
@@ -230,9 +237,11 @@ final class JdbcPoolFence extends PoolFence {
         if (!isHolder && !pools.isUsed()) {
             return GuardAccess.of(PoolState.UNASKED);
         }
-        if (spring.isDeferred(connection)) {
-            note(GuardAccess.of(PoolState.HIDDEN));
-            return access();
+        // No fence can advance inside the transaction in which a provider has prepared its tenant's connection.
+        if (spring.isDeferred(connection) || (sharing.isRuledOut() && JdbcQuestions.isInTransaction(connection))) {
+            GuardAccess hidden = GuardAccess.of(PoolState.HIDDEN);
+            note(hidden);
+            return hidden;
         }
         boolean isAutoCommit = sharing.noteMode(connection);
         String address = connection.getMetaData().getURL() + " " + tenant.get();

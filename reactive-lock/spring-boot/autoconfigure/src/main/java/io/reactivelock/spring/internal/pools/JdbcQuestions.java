@@ -1,5 +1,7 @@
 package io.reactivelock.spring.internal.pools;
 
+import io.reactivelock.sql.internal.drivers.JdbcDrivers;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -26,8 +28,26 @@ record JdbcQuestions(Duration limit) {
         return GuardAccess.parse(isShared ? reply(connection, sql) : text(connection, sql), connection.isReadOnly());
     }
 
-    /** Returns the one value of a query, and leaves no transaction open, even after a failure. */
+    /**
+     * Tells whether the source has lent a connection to PostgreSQL inside a transaction. A rollback would undo the
+     * settings of that transaction, such as the schema of a tenant. MySQL keeps its settings after a rollback.
+     */
+    static boolean isInTransaction(Connection connection) throws SQLException {
+        if (connection.getAutoCommit()) {
+            return false;
+        }
+        try {
+            return JdbcDrivers.isInPostgresTransaction(JdbcConnections.ofDriver(connection));
+        } catch (SQLException | UnsupportedOperationException cannotUnwrap) {
+            return false;
+        }
+    }
+
+    /** Returns the one value of a query, and ends the transaction that it has begun, even after a failure. */
     String text(Connection connection, String query) throws SQLException {
+        if (isInTransaction(connection)) {
+            return reply(connection, query);
+        }
         Undo end = () -> {
             if (!connection.isClosed() && !connection.getAutoCommit()) {
                 connection.rollback();

@@ -2,6 +2,7 @@ package io.reactivelock.spring.internal.pools;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.Wrapped;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
@@ -9,8 +10,10 @@ import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.sql.internal.Lender;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
+import java.util.List;
 import java.util.SortedMap;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.reactivestreams.Publisher;
@@ -63,37 +66,57 @@ final class R2dbcPoolFence extends PoolFence {
                 }
                 return Mono.from(request);
             }
-            context.<AtomicBoolean>getOrEmpty(R2dbcPoolFence.class).ifPresent(isServed -> isServed.set(true));
-            if (access().state() == PoolState.EXCLUDED) {
-                return Mono.<Connection>from(request).contextWrite(Lender::exempt);
-            }
-            if (isWrapper()) {
-                return routed(request, tokens);
-            }
-            if (checked.hasAdvanced(tokens) && !mayMixServers()) {
-                return used(checked.create(request), tokens);
-            }
-            return (isOneDatabase() ? pools.setUp(this) : Mono.<Void>empty())
-                    .then(checked.borrow(isOneDatabase() ? request : asWriter(request), tokens))
-                    .flatMap(connection -> Uncancelled.orUndo(judged(connection, tokens), Connection::close));
+            List<Connection> ofRouter = context.getOrDefault(R2dbcPoolFence.class, null);
+            Mono<Connection> loan = lendToHolder(request, tokens);
+            return ofRouter == null ? loan : loan.doOnNext(ofRouter::add);
         });
     }
 
-    private Mono<Connection> routed(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
-        AtomicBoolean isServed = new AtomicBoolean();
+    private Mono<Connection> lendToHolder(
+            Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
+        if (access().state() == PoolState.EXCLUDED) {
+            return Mono.<Connection>from(request).contextWrite(Lender::exempt);
+        }
+        if (isWrapper()) {
+            return routed(request, tokens, true);
+        }
+        if (checked.hasAdvanced(tokens) && !mayMixServers()) {
+            return used(checked.create(request), tokens);
+        }
+        return (isOneDatabase() ? pools.setUp(this) : Mono.<Void>empty())
+                .then(checked.borrow(isOneDatabase() ? request : asWriter(request), tokens))
+                .flatMap(connection -> Uncancelled.orUndo(judged(connection, tokens), Connection::close));
+    }
+
+    /**
+     * @param mayRepeat false for the second try, because a router can renew its targets for each loan
+     */
+    private Mono<Connection> routed(
+            Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens, boolean mayRepeat) {
+        List<Connection> fromBelow = new CopyOnWriteArrayList<>();
         // A target has no fence before its first connection, so the router limits the wait too.
         return checked.limit(asWriter(request), tokens)
-                .contextWrite(context -> context.put(R2dbcPoolFence.class, isServed))
+                .contextWrite(context -> context.put(R2dbcPoolFence.class, fromBelow))
                 .flatMap(connection -> {
-                    if (isServed.get()) {
+                    if (!fromBelow.isEmpty() && mayBeAmong(connection, fromBelow)) {
                         return Mono.just(connection);
                     }
                     return Uncancelled.orUndo(
-                            fenceNewTargets.getAsBoolean()
-                                    ? Mono.from(connection.close()).then(lend(factory.create()))
+                            mayRepeat && fenceNewTargets.getAsBoolean()
+                                    ? Mono.from(connection.close()).then(routed(factory.create(), tokens, false))
                                     : judged(connection, tokens),
                             Connection::close);
                 });
+    }
+
+    /** A router can borrow a connection only to look up its target. An opaque wrapper may hide any connection. */
+    private static boolean mayBeAmong(Connection connection, List<Connection> lent) {
+        if (lent.stream().anyMatch(one -> one == connection)) {
+            return true;
+        }
+        return (connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner)
+                ? mayBeAmong(inner, lent)
+                : !R2dbcDrivers.isOfDriver(connection);
     }
 
     /** Asks a router for the connection of a writer, so that it does not choose a replica for a holder. */

@@ -39,6 +39,10 @@ final class SharedConnections {
         isRuledOut = true;
     }
 
+    boolean isRuledOut() {
+        return isRuledOut;
+    }
+
     /** Returns whether a connection that the source has just lent is in auto-commit. */
     boolean noteMode(Connection connection) throws SQLException {
         boolean isAutoCommit = connection.getAutoCommit();
