@@ -18,6 +18,7 @@ package io.reactivelock.fencing.r2dbc.internal;
  *         the same in a transaction                    NONE                 OPEN_TRANSACTION
  *         the guard's step after it has ended          any                  NONE
  * health  a transaction ends whose entry has failed    GOOD                 SUSPECT
+ *         the guard refuses a switch to auto-commit    GOOD                 SUSPECT
  *         the connection is lost, or was not restored  any                  BROKEN
  * </pre>
  */
@@ -48,8 +49,9 @@ final class ConnectionState {
         GOOD,
 
         /**
-         * A statement has run into a failed entry. After an error of a cursor, r2dbc-postgresql can give each later
-         * reply to the wrong request, so the pool does not get this connection back.
+         * The pool does not get this connection back. After a failed entry and an error of a cursor, r2dbc-postgresql
+         * can give each later reply to the wrong request. After a refused switch to auto-commit, the session stays in
+         * manual mode, where the next borrower's writes would never commit.
          */
         SUSPECT,
 
@@ -111,6 +113,12 @@ final class ConnectionState {
             begun = Begun.TURNED_MANUAL;
         } else if (begun == Begun.TURNED_MANUAL) {
             begun = Begun.IN_MANUAL_MODE;
+        }
+    }
+
+    void onRefusedAutoCommit() {
+        if (health == Health.GOOD) {
+            health = Health.SUSPECT;
         }
     }
 

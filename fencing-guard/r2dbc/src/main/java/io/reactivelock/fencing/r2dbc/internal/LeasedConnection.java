@@ -6,6 +6,7 @@ import io.r2dbc.spi.TransactionDefinition;
 import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.OptionalSteps;
@@ -441,8 +442,14 @@ final class LeasedConnection {
             current.stayManual();
         }
         // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
-        Mono<Void> first = value ? (isInTransaction() ? commitNow() : Mono.empty()) : usableFor(UserStatement.NONE);
+        Mono<Void> first = value ? commitForAutoCommit() : usableFor(UserStatement.NONE);
         return first.then(Mono.defer(() -> ofDriver(real.setAutoCommit(value))));
+    }
+
+    private Mono<Void> commitForAutoCommit() {
+        return isInTransaction()
+                ? commitNow().doOnError(FencingException.class, refusal -> state.onRefusedAutoCommit())
+                : Mono.empty();
     }
 
     /** r2dbc-mariadb counts its connection as open until the server has closed it. */
