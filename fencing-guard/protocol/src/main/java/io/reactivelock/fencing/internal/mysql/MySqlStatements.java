@@ -64,6 +64,9 @@ final class MySqlStatements {
     /** A call whose answer is that of the session's previous statement. */
     private static final Pattern COUNT = Pattern.compile("(?<![\\w.$])(row_count|found_rows)\\s*+\\(\\s*+\\)", FLAGS);
 
+    /** This function writes nothing, so a stale holder may call it. On PostgreSQL, the name could be a user's. */
+    private static final Pattern RELEASE_LOCK = Pattern.compile("(?<![\\w$\\P{ASCII}])release_lock\\s*+\\(", FLAGS);
+
     private MySqlStatements() {}
 
     /** A text whose statements depend on the server's mode or version counts as one procedure. */
@@ -136,7 +139,8 @@ final class MySqlStatements {
         Predicate<Pattern> follows = rest -> StatementText.continuesWith(statement, rest);
         String verb = StatementText.verb(statement);
         return switch (verb) {
-            case "select", "with", "values", "table", "explain", "describe", "desc" -> StatementText.ofQuery(statement);
+            case "select", "with", "values", "table", "explain", "describe", "desc" ->
+                StatementText.ofQuery(RELEASE_LOCK.matcher(statement).replaceAll("("));
             case "insert", "update", "delete", "replace" -> StatementKind.WRITE;
             case "do" -> StatementKind.QUERY;
             case "savepoint" -> StatementKind.READ;

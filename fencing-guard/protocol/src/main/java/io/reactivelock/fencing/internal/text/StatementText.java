@@ -24,11 +24,15 @@ public final class StatementText {
     private static final Pattern CHANGE =
             Pattern.compile("\\b(?:insert|update|delete|merge|into)\\b(?<!for update)", FLAGS);
     private static final Pattern ROW_LOCK = Pattern.compile("\\b(?:update|share)\\b", FLAGS);
-    /** A parenthesis after anything but a keyword, an operator or a well-known function. */
+    /**
+     * A parenthesis after anything but a keyword, an operator or a well-known function. The release of a session's lock
+     * is among those, because a stale holder would otherwise leave that lock on a pooled connection.
+     */
     private static final Pattern CALL = Pattern.compile(
             "(?:\\.\\s*+\\w*+|(?<![\\w$])(?!(?:select|from|join|on|where|and|or|not|in|exists|any|all|as|by|over|using"
                     + "|having|union|values|when|then|else|count|sum|min|max|avg|coalesce|lower|upper|cast|now|row_count|found_rows|last_insert_id"
-                    + "|current_schema|current_database|current_setting|database|version)\\s*+\\()"
+                    + "|current_schema|current_database|current_setting|database|version"
+                    + "|pg_advisory_unlock|pg_advisory_unlock_shared)\\s*+\\()"
                     + "[\\w$\\P{ASCII}]++)\\s*+\\(",
             FLAGS);
 

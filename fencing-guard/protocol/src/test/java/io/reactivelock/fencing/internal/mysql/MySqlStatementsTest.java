@@ -16,6 +16,10 @@ class MySqlStatementsTest {
             SELECT count(*) FROM item WHERE sku IN (1, 2)        | READ
             SELECT 'a; COMMIT; update(' # ; DELETE               | READ
             SELECT * FROM item FOR UPDATE                        | QUERY
+            SELECT RELEASE_LOCK('job')                           | READ
+            SELECT RELEASE_LOCK(sell(1))                         | QUERY
+            SELECT shop.release_lock('job')                      | QUERY
+            SELECT my_release_lock('job')                        | QUERY
             SELECT `count`(1)                                    | QUERY
             SET @n = (SELECT * FROM next_number)                 | QUERY
             insert into item values (1)                          | WRITE

@@ -18,6 +18,10 @@ class PostgresStatementsTest {
             SELECT 'a; COMMIT; update(', $x$; DELETE $x$         | READ
             SELECT E'\\'; DELETE FROM item; --'                  | READ
             SELECT * FROM item FOR UPDATE                        | QUERY
+            SELECT pg_advisory_unlock(5)                         | READ
+            SELECT pg_advisory_unlock_shared(5, 6)               | READ
+            SELECT pg_advisory_unlock(sell(1))                   | QUERY
+            SELECT release_lock('job')                           | QUERY
             SELECT sell(1)                                       | QUERY
             SELECT shop.count(1)                                 | QUERY
             SELECT "count"(1)                                    | QUERY
