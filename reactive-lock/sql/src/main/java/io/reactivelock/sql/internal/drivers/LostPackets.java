@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -33,9 +34,19 @@ public final class LostPackets {
     public static Mono<LostPackets> read(Collection<Wire> wires) {
         Set<Wire.Ports> ports =
                 wires.stream().flatMap(wire -> wire.ports().stream()).collect(Collectors.toSet());
-        return Mono.fromCallable(() ->
-                        of(ports, TABLES.stream().filter(Files::isReadable).flatMap(LostPackets::rows)))
-                .subscribeOn(Schedulers.boundedElastic());
+        return Mono.fromCallable(() -> readNow(ports)).subscribeOn(Schedulers.boundedElastic());
+    }
+
+    /** Returns null if a cancel interrupts the reading. An error would then reach Reactor's hook for dropped errors. */
+    static @Nullable LostPackets readNow(Set<Wire.Ports> ports) {
+        try {
+            return of(ports, TABLES.stream().filter(Files::isReadable).flatMap(LostPackets::rows));
+        } catch (UncheckedIOException e) {
+            if (Thread.currentThread().isInterrupted()) {
+                return null;
+            }
+            throw e;
+        }
     }
 
     @SuppressWarnings("StreamResourceLeak") // flatMap closes the stream

@@ -1,6 +1,7 @@
 package io.reactivelock.sql.internal.drivers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
@@ -109,6 +110,18 @@ class WireTest {
                 Objects.requireNonNull(LostPackets.read(List.of(wire)).block(PATIENCE));
 
         assertThat(lost.unanswered(wire)).isZero();
+    }
+
+    @Test
+    void endsAnInterruptedReadingWithoutAnError() { // G14
+        Set<Wire.Ports> ports = Set.of(wire.ports().orElseThrow());
+
+        Thread.currentThread().interrupt();
+        try {
+            assertThatNoException().isThrownBy(() -> LostPackets.readNow(ports));
+        } finally {
+            Thread.interrupted();
+        }
     }
 
     @Test
