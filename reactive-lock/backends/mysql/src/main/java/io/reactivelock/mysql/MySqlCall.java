@@ -6,6 +6,7 @@ import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BorrowedConnection;
+import io.reactivelock.sql.internal.MySqlAddress;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
@@ -47,6 +48,17 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     static MySqlCall<Long> count(String what, String sql, List<?> parameters) {
         return new MySqlCall<>(
                 what, false, connection -> count(connection, sql, parameters).map(List::of));
+    }
+
+    /** Returns a call that ends an abandoned session, and emits no rows. */
+    static MySqlCall<Void> kill(MySqlAddress address) {
+        Function<Readable, String> idAndState = row -> row.get(0) + " " + row.get(MySqlAddress.STATE, String.class);
+        return new MySqlCall<>(
+                NO_LOCK,
+                false,
+                connection -> address.killUnlessCommitting(
+                                "CONNECTION", sql -> read(bound(connection, sql, List.of()), idAndState))
+                        .thenReturn(List.of()));
     }
 
     /**

@@ -5,7 +5,6 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AttemptResult;
-import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BackendConnections;
 import io.reactivelock.sql.internal.Claims;
 import io.reactivelock.sql.internal.MySqlFailure;
@@ -37,7 +36,7 @@ final class MySqlConnections extends BackendConnections {
     @Override
     protected Mono<Void> interrupt(Connection closed) {
         return MySqlSessions.directAddress(PooledConnections.bare(closed), MySqlDrivers.greetedId(closed))
-                .map(address -> beside(MySqlCall.count(BackendCall.NO_LOCK, address.kill("CONNECTION"), List.of())))
+                .map(address -> beside(MySqlCall.kill(address)))
                 .orElseGet(Mono::empty);
     }
 

@@ -1,0 +1,42 @@
+package io.reactivelock.sql.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+
+/** The answers of a server after which a KILL is sent. */
+class MySqlKillTest {
+    private final MySqlAddress address = new MySqlAddress(7, 1, "3306 db");
+
+    @Test
+    @DisplayName("G12: a committing session gets no KILL, which would abort MySQL on a full disk")
+    void sparesACommit() {
+        assertThat(killsAfter(Mono.just(List.of("6 null", "7 waiting for handler commit"))))
+                .isEmpty();
+    }
+
+    @Test
+    @DisplayName("G12: any other session gets its KILL, also if the server refuses the question")
+    void killsAnyOtherSession() {
+        assertThat(killsAfter(Mono.just(List.of("7 Waiting for commit lock", "77 waiting for handler commit"))))
+                .containsExactly(address.kill("QUERY"));
+        assertThat(killsAfter(Mono.error(new IllegalStateException("refused")))).containsExactly(address.kill("QUERY"));
+    }
+
+    private List<String> killsAfter(Mono<List<String>> answer) {
+        List<String> kills = new ArrayList<>();
+        address.killUnlessCommitting("QUERY", sql -> {
+                    if (sql.startsWith("SHOW")) {
+                        return answer;
+                    }
+                    kills.add(sql);
+                    return Mono.just(List.of());
+                })
+                .block();
+        return kills;
+    }
+}
