@@ -128,6 +128,41 @@ class BareDriverTest {
             }
         }
 
+        /** Tomcat's pool lends a connection in the mode of its last borrower. */
+        @Test
+        void aRefusedSwitchToAutoCommitSparesTheNextBorrower() throws SQLException {
+            other.execute("CREATE TABLE sale (id int)");
+            var pool = new org.apache.tomcat.jdbc.pool.DataSource();
+            pool.setDataSource(bare);
+            pool.setInitialSize(0);
+            pool.setMinIdle(0);
+            pool.setMaxIdle(1);
+            pool.setMaxActive(1);
+            pool.setMaxWait((int) PATIENCE.toMillis());
+            try {
+                DataSource fenced = fenced(pool);
+                JdbcFencingGuard rival = guard(bare);
+                blocking.runWithLock(request, lease -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        connection.createStatement().execute("SET LOCAL lock_timeout = 0");
+                        FencingToken later = new FencingToken(lease.token().value() + 1, new Holder(7, 7));
+                        rival.advance(lease.name(), later).block(PATIENCE);
+
+                        assertThatThrownBy(() -> connection.setAutoCommit(true))
+                                .hasCauseInstanceOf(StaleTokenException.class);
+                    }
+                });
+
+                new JdbcTemplate(pool).execute("INSERT INTO sale VALUES (1)");
+            } finally {
+                pool.close();
+            }
+
+            assertThat(other.queryForObject("SELECT count(*) FROM sale", Long.class))
+                    .isEqualTo(1);
+        }
+
         @Test
         void aResultOfTheMetadataLeadsBackToItsConnection() throws SQLException {
             Object isSame = shared(bare, connection -> {
