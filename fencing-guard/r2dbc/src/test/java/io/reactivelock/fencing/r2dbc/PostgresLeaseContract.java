@@ -160,6 +160,38 @@ public abstract class PostgresLeaseContract {
     }
 
     @Test
+    void aProcedureIsRefusedAfterTheTriggersWereDisabled() { // E1
+        GuardVersion.CURRENT.start(database);
+
+        assertThatThrownBy(() -> underLease(session -> {
+                    session.ask(SELL);
+                    database.execute("ALTER TABLE fencing_guard DISABLE TRIGGER USER");
+                    session.ask("DO 'BEGIN " + SELL + "; COMMIT; END'");
+                }))
+                .satisfies(error -> assertThat(causeOf(error, FencingGuardException.class))
+                        .hasMessageContaining("is disabled or missing"));
+
+        assertThat(database.number(UNITS)).isEqualTo(99);
+    }
+
+    /** The server logs a warning for each unlock of a lock that the session lacks. Here, such an unlock fails. */
+    @Test
+    void aProcedureLeavesNoWarningInTheLogOfTheServer() throws SQLException {
+        GuardVersion.CURRENT.start(database);
+        database.execute("""
+                DO $$DECLARE
+                    source text := pg_get_functiondef('fencing_guard_leave_session'::regproc);
+                BEGIN
+                    ASSERT source LIKE '%PERFORM pg_advisory_unlock_shared%';
+                    EXECUTE replace(source, 'PERFORM pg_advisory_unlock_shared', 'ASSERT pg_advisory_unlock_shared');
+                END$$""");
+
+        underLease(session -> session.ask("DO 'BEGIN " + SELL + "; COMMIT; END'"));
+
+        assertThat(database.number(UNITS)).isEqualTo(99);
+    }
+
+    @Test
     void theSchemaOfThePreviousReleaseStillFences() throws SQLException { // E23
         GuardVersion.SIXTH.start(database);
         underLease(session -> session.ask("DO 'BEGIN " + SELL + "; COMMIT; END'"));

@@ -14,7 +14,7 @@ class SessionEntriesTest extends EntryFixture {
     private static final String LEAVE = "SELECT fencing_guard_leave_session('a')";
 
     private static String enterSession(String resource, long token) {
-        return "SELECT fencing_guard_enter_session(" + lease(resource, token) + ", pg_backend_pid())";
+        return "SELECT fencing_guard_enter_session_2(" + lease(resource, token) + ", pg_backend_pid())";
     }
 
     @BeforeEach

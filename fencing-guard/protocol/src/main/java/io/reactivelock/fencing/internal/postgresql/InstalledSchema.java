@@ -167,6 +167,12 @@ final class InstalledSchema {
                 : "CALL fencing_guard3_enter" + version + PostgresText.LEASE + ")";
     }
 
+    /** Returns the statement with which a whole session enters a resource. Its fourth parameter is a process id. */
+    String sessionEntry() {
+        return "SELECT fencing_guard_enter_session" + (isOutdated ? "(" : "_2(") + PostgresText.LEASE
+                + ", $4::pg_catalog.int4)";
+    }
+
     /** Fails unless each trigger of the fences runs. */
     Mono<Void> requireTriggers(Link<?> link, String what) {
         return link.send(IDLE_TRIGGERS)

@@ -192,9 +192,8 @@ final class PostgresEntries implements Entries {
 
     /** Enters for the whole session after a script, and emits false behind a pooler. */
     private Mono<Boolean> enterSession(PostgresScript script) {
-        // The entry of the transaction demands the triggers, on which that of the session rests too.
-        // It is a query, because JDBC cannot tell the reply to a CALL from the end of all replies.
-        return sessionEntry.enter(entering(script.add(PostgresFences.OWN_BEGIN), true), this::own);
+        return sessionEntry.enter(
+                script.add(PostgresFences.OWN_BEGIN), dialect.schema().sessionEntry(), this::own);
     }
 
     /**
@@ -412,11 +411,7 @@ final class PostgresEntries implements Entries {
 
     /** The server keeps the plan of a prepared query, but not that of a CALL, which is cheaper in a plain text. */
     private PostgresScript entering(PostgresScript script) {
-        return entering(script, dialect.calls().preparesScripts(link));
-    }
-
-    private PostgresScript entering(PostgresScript script, boolean asQuery) {
-        String call = dialect.schema().entry(asQuery);
+        String call = dialect.schema().entry(dialect.calls().preparesScripts(link));
         leases.forEach(lease -> script.add(call, lease));
         return script;
     }

@@ -12,8 +12,6 @@ import reactor.core.publisher.Mono;
  * holder would otherwise end it under a later borrower.
  */
 final class SessionEntry {
-    private static final String ENTER =
-            "SELECT fencing_guard_enter_session(" + PostgresText.LEASE + ", $4::pg_catalog.int4)";
     private static final String LEAVE = "SELECT fencing_guard_leave_session($1::pg_catalog.text)";
 
     private final Link<?> link;
@@ -37,14 +35,15 @@ final class SessionEntry {
      * The server recognises a pooler by the process id in the client's greeting, which is then not its own.
      *
      * @param begun a script that leaves a transaction of the guard open
+     * @param call the statement of {@link InstalledSchema#sessionEntry}
      */
-    Mono<Boolean> enter(PostgresScript begun, Function<PostgresScript, Mono<Reply>> send) {
+    Mono<Boolean> enter(PostgresScript begun, String call, Function<PostgresScript, Mono<Reply>> send) {
         // The flag comes first, because a script that fails halfway can have entered some of the resources.
         mayBeHeld = true;
         for (List<Object> lease : leases) {
             List<Object> values = new ArrayList<>(lease);
             values.add((int) link.session().greetedId());
-            begun.add(ENTER, values);
+            begun.add(call, values);
         }
         return send.apply(begun.add("COMMIT"))
                 .map(reply -> mayBeHeld = Boolean.TRUE.equals(
