@@ -108,7 +108,7 @@ class MySqlNotesAndPermitsStorageTest {
                 .limit(4)
                 .toList();
 
-        long runs = get(Flux.range(0, 300)
+        Long runs = Flux.range(0, 300)
                 .flatMap(
                         i -> {
                             int count = 1 + i % 3;
@@ -123,7 +123,9 @@ class MySqlNotesAndPermitsStorageTest {
                                                     .doOnNext(done -> held.addAndGet(-count)));
                         },
                         16)
-                .count());
+                .timeout(PATIENCE) // for each run, because all of them can take longer on a slow machine
+                .count()
+                .block();
         Flux.fromIterable(clients).flatMap(LockClient::close).blockLast(PATIENCE);
 
         assertThat(runs).isEqualTo(300);
