@@ -164,6 +164,42 @@ class BareDriverTest {
         }
 
         @Test
+        void aRefusedCleanupSparesTheNextBorrower() throws SQLException {
+            assertSparesTheNextBorrower(
+                    "SELECT current_schema()",
+                    statement -> statement.getConnection().setSchema("pg_catalog"),
+                    statement -> statement.getConnection().setSchema(schema));
+            assertSparesTheNextBorrower(
+                    "SHOW lock_timeout",
+                    statement -> statement.execute("SET lock_timeout = 12345"),
+                    statement -> statement.execute("RESET lock_timeout"));
+            assertSparesTheNextBorrower(
+                    "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()",
+                    statement -> statement.execute("SELECT pg_advisory_lock(pg_backend_pid())"),
+                    statement -> statement.execute("SELECT pg_advisory_unlock(pg_backend_pid())"));
+        }
+
+        private void assertSparesTheNextBorrower(String question, Use change, Use cleanup) throws SQLException {
+            try (PoolOfOne pool = PoolOfOne.hikari(bare)) {
+                DataSource fenced = fenced(pool.source());
+                String before = pool.ask(question);
+
+                assertThatThrownBy(() -> blocking.withoutInterruptOnLoss().runWithLock(request, lease -> {
+                            try (Connection connection = fenced.getConnection();
+                                    Statement statement = connection.createStatement()) {
+                                change.accept(statement);
+                                lease.holdAtMostFor(Duration.ZERO);
+                                lease.lost().block(PATIENCE);
+                                cleanup.accept(statement);
+                            }
+                        }))
+                        .hasStackTraceContaining("the lease has ended");
+
+                assertThat(pool.ask(question)).isEqualTo(before);
+            }
+        }
+
+        @Test
         void aResultOfTheMetadataLeadsBackToItsConnection() throws SQLException {
             Object isSame = shared(bare, connection -> {
                 try (Statement statement = connection.getMetaData().getSchemas().getStatement()) {
