@@ -169,8 +169,8 @@ final class InstalledSchema {
 
     /** Returns the statement with which a whole session enters a resource. Its fourth parameter is a process id. */
     String sessionEntry() {
-        return "SELECT fencing_guard_enter_session" + (isOutdated ? "(" : "_2(") + PostgresText.LEASE
-                + ", $4::pg_catalog.int4)";
+        String routine = isOutdated ? "fencing_guard_enter_session" : "fencing_guard_enter_session_2";
+        return "SELECT " + routine + "(" + PostgresText.LEASE + ", $4::pg_catalog.int4)";
     }
 
     /** Fails unless each trigger of the fences runs. */
