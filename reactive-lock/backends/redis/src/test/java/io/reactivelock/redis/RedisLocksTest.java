@@ -193,11 +193,12 @@ class RedisLocksTest {
         long hour = Duration.ofHours(1).toMillis();
         assertThat(fixture.redis().pttl(fixture.lockKey("a"))).isBetween(hour, hour + LEASE.toMillis());
 
+        long longest = LEASE.plusMinutes(1).toMillis();
         RedisLockBackend forgetful = fixture.backend.retention(Duration.ofMinutes(1));
         get(forgetful.tryAcquire(command("a", holder)));
-        assertThat(fixture.redis().pttl(fixture.lockKey("a"))).isBetween(60_000L, 90_000L);
+        assertThat(fixture.redis().pttl(fixture.lockKey("a"))).isBetween(longest - LEASE.toMillis() / 2, longest);
         get(forgetful.renew(List.of(renewal("a", holder))).collectList());
-        assertThat(fixture.redis().pttl(fixture.lockKey("a"))).isBetween(60_000L, 90_000L);
+        assertThat(fixture.redis().pttl(fixture.lockKey("a"))).isBetween(longest - LEASE.toMillis() / 2, longest);
         assertThat(((Busy) fixture.tryAcquire("a", holder())).remaining()).isBetween(LEASE.dividedBy(2), LEASE);
 
         for (Duration wrong : List.of(Duration.ofSeconds(59), Duration.ofDays(101), Duration.ofMillis(60_001))) {
