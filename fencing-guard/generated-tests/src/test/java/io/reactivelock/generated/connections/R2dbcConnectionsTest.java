@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The contract on each R2DBC driver. */
+@Tag("full")
 class R2dbcConnectionsTest {
     @Nested
     class OnPostgres extends OnDriver {
@@ -25,7 +26,6 @@ class R2dbcConnectionsTest {
     }
 
     @Nested
-    @Tag("full")
     class OnMariaDb extends OnDriver {
         @RegisterExtension
         static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);

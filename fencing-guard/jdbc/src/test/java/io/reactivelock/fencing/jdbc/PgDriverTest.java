@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +30,7 @@ import org.postgresql.jdbc.AutoSave;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The guard under the options of PostgreSQL's driver that change how a statement is sent. */
+@Tag("full")
 class PgDriverTest {
     private final Database database = Database.shared();
     private final String resource = UUID.randomUUID().toString();

@@ -13,6 +13,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** Runs the client's contracts on PostgreSQL, with and without notifications. */
+@Tag("full")
 class PostgresClientContractTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -41,7 +42,6 @@ class PostgresClientContractTest {
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)
-    @Tag("full")
     class Polling implements LockCancellationContract {
         @Override
         public LockBackend backend() {

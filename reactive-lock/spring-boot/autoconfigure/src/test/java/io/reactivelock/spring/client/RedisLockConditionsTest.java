@@ -12,6 +12,7 @@ import io.reactivelock.spring.client.StartUp.LockWarmUp;
 import io.reactivelock.spring.internal.redis.LockRedisClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
@@ -22,6 +23,7 @@ import org.springframework.data.redis.connection.RedisConnectionFactory;
 
 /** No test here connects to a server. */
 @DisplayName("Locks in Redis")
+@Tag("full")
 class RedisLockConditionsTest {
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(

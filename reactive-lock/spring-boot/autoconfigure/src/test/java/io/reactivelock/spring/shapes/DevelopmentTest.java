@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.h2.jdbcx.JdbcDataSource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.scope.ScopedProxyUtils;
@@ -28,6 +29,7 @@ import reactor.core.publisher.Mono;
 
 /** An application on H2, or one that has only added the dependency. */
 @ExtendWith(OutputCaptureExtension.class)
+@Tag("full")
 class DevelopmentTest {
     private static HikariDataSource h2() {
         HikariDataSource pool = new HikariDataSource();

@@ -32,6 +32,7 @@ import reactor.core.publisher.Flux;
 @SpringBootTest(webEnvironment = SpringBootTest.WebEnvironment.RANDOM_PORT)
 @AutoConfigureWebTestClient(timeout = "2m")
 @DisplayName("The shop on Spring Boot, over HTTP")
+@Tag("full")
 class ShopHttpTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
