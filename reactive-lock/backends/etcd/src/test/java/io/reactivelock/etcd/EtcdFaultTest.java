@@ -278,8 +278,7 @@ class EtcdFaultTest implements NetworkFaultContract {
                                 .doOnNext(handOff -> handOffSignal.tryEmitValue(handOff.holder())),
                         backend.lossSignals().orElseThrow().losses().doOnNext(lossSignal::tryEmitValue))
                 .subscribe();
-        assertThat(get(backend.enqueue(command(name, waiter), CHECK.multipliedBy(60))))
-                .isInstanceOf(Queued.class);
+        assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
 
         proxy.refuse();
         proxy.cut(cut);

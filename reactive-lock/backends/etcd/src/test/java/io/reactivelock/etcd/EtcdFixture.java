@@ -35,7 +35,10 @@ import reactor.core.scheduler.Schedulers;
 /** A backend, and a connection to inspect the stored keys. */
 final class EtcdFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
-    static final Duration CHECK = Duration.ofSeconds(1);
+
+    /** A waiter loses its place after a few such intervals, and most tests never repeat its attempt. */
+    static final Duration CHECK = Duration.ofMinutes(1);
+
     static final Duration LEASE = Duration.ofSeconds(30);
 
     final EtcdServer server;

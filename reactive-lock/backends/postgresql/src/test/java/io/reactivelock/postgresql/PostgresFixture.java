@@ -26,8 +26,10 @@ import reactor.core.scheduler.Schedulers;
 /** A backend with its own schema, and a connection to inspect the stored rows. */
 final class PostgresFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
-    static final Duration CHECK = Duration.ofSeconds(1);
     static final Duration LEASE = Duration.ofMinutes(10);
+
+    /** A waiter loses its place after three such intervals, and most tests never repeat its attempt. */
+    static final Duration CHECK = Duration.ofMinutes(1);
 
     /** The longest claim time, for tests in which no hand-off may expire. */
     static final Duration CLAIM = Duration.ofMinutes(1);

@@ -25,7 +25,7 @@ class RedisBridgeContractTest {
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-        bridge = bridged(fixture.patientBackend());
+        bridge = bridged(fixture.otherBackend());
     }
 
     @AfterEach

@@ -1,6 +1,5 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.CLAIM;
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.await;
@@ -55,6 +54,8 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class RedisClusterWaitersTest {
     /** Outlasts every test, so that neither the end of a lease nor a stretched check explains a turn. */
     private static final Duration LONG = Duration.ofHours(1);
+
+    private static final Duration CHECK = Duration.ofSeconds(1);
 
     /** Makes heartbeats patient, so that a busy machine does not explain a turn either. */
     private static final Duration RARELY = Duration.ofMinutes(5);

@@ -33,7 +33,7 @@ class RedisContractTest
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-        backend = fixture.patientBackend();
+        backend = fixture.otherBackend();
     }
 
     @AfterEach

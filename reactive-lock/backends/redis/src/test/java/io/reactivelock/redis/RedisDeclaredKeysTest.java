@@ -2,7 +2,6 @@ package io.reactivelock.redis;
 
 import static io.reactivelock.redis.DirectoryCalls.hold;
 import static io.reactivelock.redis.DirectoryCalls.pass;
-import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
@@ -91,7 +90,7 @@ class RedisDeclaredKeysTest {
                     .as("heartbeats cannot watch the lock, so the waiter asks again soon")
                     .isInstanceOfSatisfying(
                             AttemptResult.Queued.class,
-                            queued -> assertThat(queued.checkAfter()).isEqualTo(CHECK));
+                            queued -> assertThat(queued.checkAfter()).isEqualTo(Duration.ofSeconds(1)));
             uninformed.close().block(PATIENCE);
         }
     }

@@ -34,10 +34,13 @@ import reactor.core.scheduler.Schedulers;
 /** A backend with its own key prefix, and a connection to inspect its keys. */
 final class RedisFixture implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofMinutes(2);
-    static final Duration CHECK = Duration.ofSeconds(1);
     static final Duration LEASE = Duration.ofMinutes(10);
-    /** Longer than the default, so that a hand-off does not expire on a busy machine. */
-    static final Duration CLAIM = Duration.ofSeconds(10);
+
+    /** A waiter loses its place after three such intervals, and most tests never repeat its attempt. */
+    static final Duration CHECK = Duration.ofMinutes(1);
+
+    /** The longest claim time, so that a hand-off does not expire on a busy machine. */
+    static final Duration CLAIM = Duration.ofMinutes(1);
 
     static final Duration RETENTION = Duration.ofHours(1);
 
@@ -68,11 +71,6 @@ final class RedisFixture implements AutoCloseable {
     /** Another client's backend over the same locks. */
     RedisLockBackend otherBackend() {
         return plainBackend().claimTime(CLAIM);
-    }
-
-    /** Creates a backend with the longest claim time, for tests in which no hand-off may expire. */
-    RedisLockBackend patientBackend() {
-        return plainBackend().claimTime(Duration.ofMinutes(1));
     }
 
     /** Creates a backend with default options, except for the key prefix. */

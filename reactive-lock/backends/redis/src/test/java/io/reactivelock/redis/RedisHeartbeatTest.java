@@ -102,7 +102,7 @@ class RedisHeartbeatTest {
         Holder owner = holder();
         Holder winner = holder();
         fixture.enqueue("a", owner);
-        get(fixture.patientBackend().enqueue(command("a", winner), SILENCE));
+        get(fixture.otherBackend().enqueue(command("a", winner), SILENCE));
         fixture.enqueue("a", holder());
         fixture.release("a", owner);
         assertThat(fixture.enqueue("a", winner)).isInstanceOf(Granted.class); // the waiter confirms with an attempt

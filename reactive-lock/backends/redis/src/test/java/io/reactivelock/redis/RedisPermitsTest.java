@@ -6,6 +6,7 @@ import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testservers.RedisExtension;
+import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
@@ -26,7 +27,7 @@ class RedisPermitsTest {
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-        backend = fixture.patientBackend();
+        backend = fixture.otherBackend();
     }
 
     @AfterEach
@@ -44,9 +45,10 @@ class RedisPermitsTest {
             return backend.permits().orElseThrow();
         }
 
+        /** Some tests wait until the claim of such a client has ended. */
         @Override
         public LockBackend another() {
-            return PermitLocks.of(fixture.otherBackend());
+            return PermitLocks.of(fixture.otherBackend().claimTime(Duration.ofSeconds(10)));
         }
     }
 

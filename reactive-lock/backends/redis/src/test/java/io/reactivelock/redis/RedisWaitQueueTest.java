@@ -148,7 +148,7 @@ class RedisWaitQueueTest {
 
         assertThat(get(fixture.backend.renew(List.of(renewal("a", waiter))).collectList()))
                 .containsExactly(new RenewalResult.Renewed(waiter, LEASE));
-        assertThat(fixture.leaseLeft("a")).isGreaterThan(20_000);
+        assertThat(fixture.leaseLeft("a")).isGreaterThan(CLAIM.toMillis());
         assertThat(((Granted) fixture.enqueue("a", waiter)).token())
                 .isEqualTo(handOff.grant().token());
         assertThat(fixture.release("a", owner)).isTrue();
@@ -160,14 +160,13 @@ class RedisWaitQueueTest {
     @DisplayName("the claim time is an option, within bounds")
     void claimTimeIsAnOption() {
         Holder owner = holder();
-        RedisLockBackend patient = fixture.backend.claimTime(Duration.ofMinutes(1));
+        RedisLockBackend patient = fixture.backend.claimTime(Duration.ofSeconds(50));
         fixture.enqueue("a", owner);
         get(patient.enqueue(command("a", holder()), CHECK));
 
         fixture.release("a", owner);
 
-        // the lease time, which is shorter, counts
-        assertThat(fixture.leaseLeft("a")).isBetween(CLAIM.toMillis() + 1, LEASE.toMillis());
+        assertThat(fixture.leaseLeft("a")).isBetween(1_001L, 50_000L);
         fixture.enqueue("b", owner);
         get(fixture.plainBackend().enqueue(command("b", holder()), CHECK));
         fixture.release("b", owner);
@@ -267,7 +266,7 @@ class RedisWaitQueueTest {
                 .isEqualTo(second);
         fixture.expire("a");
         assertThat(fixture.enqueue("a", first)).isInstanceOf(Granted.class);
-        assertThat(fixture.leaseLeft("a")).isGreaterThan(20_000);
+        assertThat(fixture.leaseLeft("a")).isGreaterThan(CLAIM.toMillis());
         assertNothingWaits("a");
     }
 
@@ -310,7 +309,9 @@ class RedisWaitQueueTest {
                 .map(result -> ((Queued) result).checkAfter())
                 .collectList());
 
-        assertThat(intervals).startsWith(CHECK, Duration.ofMillis(1_125)).isSorted();
+        assertThat(intervals)
+                .startsWith(CHECK, CHECK.multipliedBy(9).dividedBy(8))
+                .isSorted();
         assertThat(intervals.get(8)).isEqualTo(CHECK.multipliedBy(2));
         assertThat(intervals.get(16)).isEqualTo(CHECK.multipliedBy(3));
     }
