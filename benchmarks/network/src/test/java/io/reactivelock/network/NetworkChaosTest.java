@@ -8,11 +8,11 @@ import java.io.StringWriter;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class NetworkChaosTest {
 
@@ -33,16 +33,20 @@ class NetworkChaosTest {
         assertThat(output.toString()).contains(sentence);
     }
 
-    /** These two faults need not harm the control, so the run may be void. */
-    @Test
+    /**
+     * These two faults need not harm the control, so a run may be void. Each has its own run, because a slow machine
+     * begins only one fault within the minute.
+     */
+    @ParameterizedTest
+    @ValueSource(strings = {"FORGOTTEN_FLOWS", "POSTGRES_FAILOVER"})
     @Tag("nightly")
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
-    void goesOnAfterForgottenFlowsAndAFailover(@TempDir Path logs) { // G13, G14, A14
-        int status = run("--minutes=1", "--fault=forgotten_flows,postgres_failover", "--logs=" + logs);
+    void goesOnAfterForgottenFlowsAndAFailover(String fault, @TempDir Path logs) { // G13, G14, A14
+        int status = run("--minutes=1", "--fault=" + fault, "--logs=" + logs);
 
         assumeTrue(status != NetworkChaos.SKIPPED, output::toString);
         assertThat(status).describedAs("%s", output).isIn(0, NetworkChaos.VOID);
-        assertThat(output.toString()).contains("FORGOTTEN_FLOWS of", "POSTGRES_FAILOVER of");
+        assertThat(output.toString()).contains(fault + " of");
     }
 
     private int run(String... options) {
