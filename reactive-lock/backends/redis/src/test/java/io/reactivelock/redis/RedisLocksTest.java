@@ -193,8 +193,10 @@ class RedisLocksTest {
         long hour = Duration.ofHours(1).toMillis();
         assertThat(fixture.redis().pttl(fixture.lockKey("a"))).isBetween(hour, hour + LEASE.toMillis());
 
-        long longest = LEASE.plusMinutes(1).toMillis();
-        RedisLockBackend forgetful = fixture.backend.retention(Duration.ofMinutes(1));
+        // The retention exceeds the slack for a slow machine, so a key without it would fail the test.
+        Duration retention = LEASE.multipliedBy(2);
+        long longest = LEASE.plus(retention).toMillis();
+        RedisLockBackend forgetful = fixture.backend.retention(retention);
         get(forgetful.tryAcquire(command("a", holder)));
         assertThat(fixture.redis().pttl(fixture.lockKey("a"))).isBetween(longest - LEASE.toMillis() / 2, longest);
         get(forgetful.renew(List.of(renewal("a", holder))).collectList());
