@@ -2,13 +2,17 @@ package io.reactivelock.sql.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.ChangesJvm;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
 
 /** The answers of a server after which a KILL is sent. */
+@ChangesJvm("replaces the loggers")
 class MySqlKillTest {
     private final MySqlAddress address = new MySqlAddress(7, 1, "3306 db");
 
@@ -20,11 +24,22 @@ class MySqlKillTest {
     }
 
     @Test
-    @DisplayName("G12: any other session gets its KILL, also if the server refuses the question")
+    @DisplayName("G12: any other session gets its KILL")
     void killsAnyOtherSession() {
         assertThat(killsAfter(Mono.just(List.of("7 Waiting for commit lock", "77 waiting for handler commit"))))
                 .containsExactly(address.kill("QUERY"));
-        assertThat(killsAfter(Mono.error(new IllegalStateException("refused")))).containsExactly(address.kill("QUERY"));
+    }
+
+    @Test
+    @DisplayName("G12: a server that refuses the question gets the KILL, and the log warns once")
+    void warnsOfARefusedQuestion() {
+        TestLogger log = new TestLogger();
+        Loggers.useCustomLoggers(name -> log);
+        Mono<List<String>> refusal = Mono.error(new IllegalStateException("refused"));
+        assertThat(killsAfter(refusal)).containsExactly(address.kill("QUERY"));
+        assertThat(killsAfter(refusal)).containsExactly(address.kill("QUERY"));
+
+        assertThat(log.getErrContent()).containsOnlyOnce("has refused SHOW PROCESSLIST");
     }
 
     private List<String> killsAfter(Mono<List<String>> answer) {

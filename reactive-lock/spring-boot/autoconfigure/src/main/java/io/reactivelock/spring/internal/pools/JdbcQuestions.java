@@ -1,5 +1,6 @@
 package io.reactivelock.spring.internal.pools;
 
+import io.reactivelock.shared.internal.HiddenPart;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
@@ -15,6 +16,11 @@ import java.time.Duration;
  * @param limit the longest wait for a reply
  */
 record JdbcQuestions(Duration limit) {
+    private static final HiddenPart TRANSACTION = new HiddenPart(
+            "whether it is in a transaction",
+            "a fence can undo the settings that its source has left uncommitted",
+            "Let the wrapper pass unwrap on to the driver.");
+
     /**
      * Asks whether a connection can be fenced.
      *
@@ -39,6 +45,9 @@ record JdbcQuestions(Duration limit) {
         try {
             return JdbcDrivers.isInPostgresTransaction(JdbcConnections.ofDriver(connection));
         } catch (SQLException | UnsupportedOperationException cannotUnwrap) {
+            if ("PostgreSQL".equals(connection.getMetaData().getDatabaseProductName())) {
+                TRANSACTION.warnOnce(connection);
+            }
             return false;
         }
     }

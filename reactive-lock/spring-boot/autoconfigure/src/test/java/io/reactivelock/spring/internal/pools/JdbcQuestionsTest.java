@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.testservers.PostgresServer;
+import java.lang.reflect.Proxy;
 import java.net.SocketTimeoutException;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -11,6 +12,9 @@ import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @Tag("full")
 class JdbcQuestionsTest {
@@ -36,6 +40,29 @@ class JdbcQuestionsTest {
             assertThat(PATIENT.wasRejected(connection)).isFalse();
         }
     }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOfAWrapperThatHidesTheTransaction(CapturedOutput log) throws SQLException {
+        try (Connection connection = connect()) {
+            connection.setAutoCommit(false);
+            Connection hiding = (Connection) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {Hiding.class}, (proxy, method, arguments) -> {
+                        if (method.getName().equals("unwrap")) {
+                            throw new SQLException("this wrapper hides its driver");
+                        }
+                        return method.invoke(connection, arguments);
+                    });
+
+            assertThat(PATIENT.text(hiding, "SELECT 'first'")).isEqualTo("first");
+            assertThat(PATIENT.text(hiding, "SELECT 'second'")).isEqualTo("second");
+        }
+
+        assertThat(log.getAll()).containsOnlyOnce("hides whether it is in a transaction");
+    }
+
+    /** The log warns once for each class, so the wrapper needs a class that no other test uses. */
+    private interface Hiding extends Connection {}
 
     @Test
     void leavesTheConnectionAsItWasAfterARejection() throws SQLException {
