@@ -2,24 +2,18 @@ package io.reactivelock.chaos;
 
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockRequest;
-import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 /** Takes a lease without renewal, and measures how late the signal of its loss comes. */
 final class LossProbe {
-    /** The probe's lease time, unless the backend needs a longer lease. */
-    private static final Duration LEASE_TIME = Duration.ofMillis(250);
-
     private final SpanRun run;
     private final LockRequest request;
 
     LossProbe(SpanRun run) {
         this.run = run;
-        Duration leaseTime = run.clients().possible(LEASE_TIME);
-        this.request = LockRequest.of("probe/" + run.span() + "/" + run.nextOp())
-                .leaseTime(leaseTime)
-                .waitTime(leaseTime.multipliedBy(4))
-                .withoutRenewal();
+        // On a busy machine, a shorter lease than that of the other holders ends before its grant arrives.
+        this.request =
+                Load.request(run, "probe/" + run.span() + "/" + run.nextOp()).withoutRenewal();
     }
 
     Mono<Void> once() {
