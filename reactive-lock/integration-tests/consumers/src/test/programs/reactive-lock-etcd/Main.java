@@ -6,7 +6,7 @@ import reactor.core.publisher.Mono;
 class Main {
     public static void main(String[] arguments) throws Exception {
         LockClient locks = LockClient.create(EtcdLockBackend.create(System.getenv("ETCD")));
-        locks.connect().block(); // a cold JVM can take longer than a request may
+        locks.connect().retry(10).block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

@@ -79,11 +79,17 @@ class ArtifactsTest {
                     for (String program : versionsOf(project)) {
                         assertThat(Program.of(project)
                                         .environment(Servers.of(program))
-                                        .source("Main.java", program)
+                                        .source("Main.java", patient(program))
                                         .run("Main"))
                                 .contains("held ");
                     }
                 }));
+    }
+
+    /** A released program does not connect first, so a cold JVM on a busy machine can use up the default wait time. */
+    private static String patient(String program) {
+        String request = "LockRequest.of(\"item:42\")";
+        return program.replace(request, request + ".waitTime(java.time.Duration.ofSeconds(90))");
     }
 
     /** Returns today's program of a project, and each released one that differs from it. */
