@@ -78,6 +78,10 @@ final class Shop implements AutoCloseable {
         fenced = new CheckedConnections(pool, context -> null);
         guard = R2dbcFencingGuard.create(pool, Patience.OPTIONS);
         jdbcPool.setJdbcUrl(link.through(database.jdbcUrl()));
+        if (pair.isPostgres()) {
+            // The link finds a commit by its text. From its fifth use on, pgjdbc would send only the statement's name.
+            jdbcPool.addDataSourceProperty("prepareThreshold", "0");
+        }
         jdbcPool.setMinimumIdle(0);
         jdbcPool.setConnectionTimeout(Patience.LIMIT.toMillis());
         jdbcGuard = JdbcFencingGuard.create(jdbcPool, Patience.OPTIONS);
