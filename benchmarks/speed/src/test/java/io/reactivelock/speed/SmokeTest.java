@@ -62,6 +62,9 @@ class SmokeTest {
     /** Enough leases that their memory exceeds the heap's fluctuation. */
     private static final int LEASES = 2_000;
 
+    /** A pause of two thirds of this time loses every held lease, and leaves no renewal to count. */
+    private static final Duration HELD_LEASE_TIME = Duration.ofSeconds(45);
+
     private static RedisServer server;
 
     private final List<String> progress = new ArrayList<>();
@@ -298,7 +301,7 @@ class SmokeTest {
                 Duration.ofMillis(50),
                 20,
                 LEASES,
-                Duration.ofSeconds(6),
+                HELD_LEASE_TIME,
                 300,
                 Duration.ofMinutes(2),
                 new SalePlan(rounds, Duration.ZERO, 1));
