@@ -42,7 +42,7 @@ class BlobContractTest implements LockListingContract, ShortLivedProcessContract
                 .addPolicy(new LastingLeases())
                 .buildAsyncClient()
                 .getBlobContainerAsyncClient("locks");
-        container.createIfNotExists().block(Duration.ofMinutes(2));
+        container.createIfNotExists().block(LastingLeases.PATIENCE);
         backend = BlobLockBackend.create(container);
     }
 
@@ -86,7 +86,7 @@ class BlobContractTest implements LockListingContract, ShortLivedProcessContract
 
             @Override
             public <T> T await(Mono<T> value) {
-                return Objects.requireNonNull(value.block(Duration.ofMinutes(2)));
+                return Objects.requireNonNull(value.block(LastingLeases.PATIENCE));
             }
         };
     }

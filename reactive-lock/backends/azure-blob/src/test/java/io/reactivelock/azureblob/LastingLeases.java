@@ -14,10 +14,13 @@ import reactor.core.publisher.Mono;
 /**
  * Frees a test from the speed of the machine. Azure's longest lease is a minute, and a slow test outlasts that. A lease
  * of {@link #TIME}, or of twice that time, therefore goes to the server as an infinite one. Other leases expire as usual.
- * A reply may take two minutes.
+ * A reply may take as long as {@link #PATIENCE}.
  */
 final class LastingLeases implements HttpPipelinePolicy {
     static final Duration TIME = Duration.ofSeconds(30);
+
+    /** The emulator answers all concurrent tests on one thread, so a busy machine can hold a reply back for minutes. */
+    static final Duration PATIENCE = Duration.ofMinutes(8);
 
     private static final List<String> LASTING =
             List.of(Long.toString(TIME.toSeconds()), Long.toString(2 * TIME.toSeconds()));
@@ -30,7 +33,7 @@ final class LastingLeases implements HttpPipelinePolicy {
         if (LASTING.stream().anyMatch(time -> time.equals(value))) {
             headers.set(DURATION, "-1");
         }
-        call.setData("azure-response-timeout", Duration.ofMinutes(2));
+        call.setData("azure-response-timeout", PATIENCE);
         return next.process();
     }
 
