@@ -16,6 +16,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A pause under load, with the default timeouts and sessions. */
 @Tag("nightly")
+@Tag("alone")
 @Execution(ExecutionMode.CONCURRENT)
 class JdbcOverloadTest {
     @RegisterExtension
