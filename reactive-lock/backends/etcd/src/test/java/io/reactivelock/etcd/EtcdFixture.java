@@ -54,9 +54,13 @@ final class EtcdFixture implements AutoCloseable {
 
     /** Opens a connection to the server, which closes with the fixture. */
     Channel newChannel() {
-        ManagedChannel channel = ManagedChannelBuilder.forAddress(server.host(), server.port())
-                .usePlaintext()
-                .build();
+        return newChannel(server.host(), server.port());
+    }
+
+    /** Opens a connection to an address, such as that of a proxy, which closes with the fixture. */
+    ManagedChannel newChannel(String host, int port) {
+        ManagedChannel channel =
+                ManagedChannelBuilder.forAddress(host, port).usePlaintext().build();
         channels.add(channel);
         return channel;
     }

@@ -12,6 +12,8 @@ import io.etcd.jetcd.api.AlarmRequest;
 import io.etcd.jetcd.api.AlarmRequest.AlarmAction;
 import io.etcd.jetcd.api.AlarmType;
 import io.etcd.jetcd.api.MaintenanceGrpc;
+import io.grpc.ConnectivityState;
+import io.grpc.ManagedChannel;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.EtcdExtension;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import reactor.test.StepVerifier;
+import reactor.core.publisher.Mono;
 
 /** Lost replies and restarts, on a server for each test. */
 @Tag("nightly")
@@ -105,10 +107,27 @@ class EtcdRecoveryTest implements LostReplyContract, RestartContract, OverloadCo
     void triesDuringTheBackOff() {
         untilAnswered(direct().ping()).block(PATIENCE);
         proxy.refuse();
-        StepVerifier.create(backend.ping()).expectError().verify(PATIENCE);
+        ManagedChannel channel = fixture.newChannel(proxy.host(), proxy.port());
+        whenBackingOff(channel).block(PATIENCE);
         proxy.heal();
 
-        assertThat(get(backend.tryAcquire(command(name(), holder())))).isInstanceOf(Granted.class);
+        EtcdLockBackend waiting = EtcdLockBackend.create(List.of(channel)).replyTimeout(PATIENCE);
+        try {
+            assertThat(get(waiting.tryAcquire(command(name(), holder())))).isInstanceOf(Granted.class);
+        } finally {
+            waiting.close().block(PATIENCE);
+        }
+    }
+
+    /** Asks the channel itself, because a call can fail before its channel has begun to back off. */
+    private static Mono<Void> whenBackingOff(ManagedChannel channel) {
+        return Mono.defer(() -> {
+            ConnectivityState state = channel.getState(true);
+            return state == ConnectivityState.TRANSIENT_FAILURE
+                    ? Mono.empty()
+                    : Mono.create(sink -> channel.notifyWhenStateChanged(state, sink::success))
+                            .then(whenBackingOff(channel));
+        });
     }
 
     @Test
