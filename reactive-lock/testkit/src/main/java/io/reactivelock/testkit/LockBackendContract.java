@@ -267,7 +267,8 @@ public interface LockBackendContract {
         String name = newName();
         Holder holder = newHolder();
         long first = granted(name, holder);
-        assertThat(renewed(name, holder, leaseTime())).isTrue();
+        assertThat(ShortLeases.shorten(backend(), name, holder, leaseTime(), time()))
+                .isTrue();
         assertThat(grantedWhenFree(name, newHolder())).isGreaterThan(first);
     }
 

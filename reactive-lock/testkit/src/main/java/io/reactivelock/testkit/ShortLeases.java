@@ -41,6 +41,14 @@ final class ShortLeases {
                         .single());
     }
 
+    /** Renews a lease for a short time. Returns whether it was renewed, or that time had passed before the reply. */
+    static boolean shorten(LockBackend backend, String name, Holder holder, Duration leaseTime, ContractTime time) {
+        long sent = time.nanos();
+        RenewalResult result = time.await(renew(backend, name, holder, leaseTime, time));
+        boolean isOver = time.nanos() - sent >= leaseTime.toNanos();
+        return result.holder().equals(holder) && (result instanceof RenewalResult.Renewed || isOver);
+    }
+
     static <T> Mono<T> call(Duration leaseTime, ContractTime time, Function<Duration, Mono<T>> call) {
         return Mono.defer(() -> {
             long sent = time.nanos();

@@ -10,7 +10,6 @@ import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal.Recheck;
 import java.time.Duration;
@@ -176,8 +175,8 @@ public interface WaitQueueContract extends LockBackendContract {
         line(name, waiter);
 
         // the lease becomes short only now, or it could end before the waiter has arrived
-        assertThat(time().await(ShortLeases.renew(backend(), name, holder, leaseTime(), time())))
-                .isInstanceOf(RenewalResult.Renewed.class);
+        assertThat(ShortLeases.shorten(backend(), name, holder, leaseTime(), time()))
+                .isTrue();
 
         enterWhenFree(name, waiter);
     }
