@@ -264,12 +264,14 @@ public interface LockBackendContract {
     @Test
     @DisplayName("B3, C10: a renewal for less than the remaining time shortens the lease")
     default void renewsForLess() {
-        String name = newName();
-        Holder holder = newHolder();
-        long first = granted(name, holder);
-        assertThat(ShortLeases.shorten(backend(), name, holder, leaseTime(), time()))
-                .isTrue();
-        assertThat(grantedWhenFree(name, newHolder())).isGreaterThan(first);
+        ShortLeases.lengthen(leaseTime(), longLeaseTime(), leaseTime -> {
+            String name = newName();
+            Holder holder = newHolder();
+            long first = granted(name, holder);
+            boolean isRenewed = ShortLeases.shorten(backend(), name, holder, leaseTime, time());
+            assertThat(grantedWhenFree(name, newHolder())).isGreaterThan(first);
+            return isRenewed;
+        });
     }
 
     @Test

@@ -10,6 +10,7 @@ import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import reactor.core.publisher.Mono;
 
 /**
@@ -41,12 +42,32 @@ final class ShortLeases {
                         .single());
     }
 
-    /** Renews a lease for a short time. Returns whether it was renewed, or that time had passed before the reply. */
+    /**
+     * Renews a lease for a short time. Returns false if the backend reported it lost after that time had passed: such a
+     * reply is correct, and shows nothing.
+     *
+     * @throws AssertionError if the renewal failed otherwise
+     */
     static boolean shorten(LockBackend backend, String name, Holder holder, Duration leaseTime, ContractTime time) {
         long sent = time.nanos();
         RenewalResult result = time.await(renew(backend, name, holder, leaseTime, time));
         boolean isOver = time.nanos() - sent >= leaseTime.toNanos();
-        return result.holder().equals(holder) && (result instanceof RenewalResult.Renewed || isOver);
+        boolean isRenewed = result instanceof RenewalResult.Renewed;
+        boolean isExpired = isOver && result instanceof RenewalResult.Lost;
+        if (!result.holder().equals(holder) || !(isRenewed || isExpired)) {
+            throw new AssertionError("The lease of " + holder + " must be renewed, but the result was " + result);
+        }
+        return isRenewed;
+    }
+
+    /** Repeats a test with twice the lease time for as long as it returns false, because its lease ended too soon. */
+    static void lengthen(Duration shortest, Duration limit, Predicate<Duration> test) {
+        for (Duration leaseTime = shortest; leaseTime.compareTo(limit) < 0; leaseTime = leaseTime.multipliedBy(2)) {
+            if (test.test(leaseTime)) {
+                return;
+            }
+        }
+        throw new AssertionError("No lease below " + limit + " lasted until the backend had replied");
     }
 
     static <T> Mono<T> call(Duration leaseTime, ContractTime time, Function<Duration, Mono<T>> call) {

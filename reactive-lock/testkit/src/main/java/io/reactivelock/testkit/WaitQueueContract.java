@@ -168,17 +168,19 @@ public interface WaitQueueContract extends LockBackendContract {
     @Test
     @DisplayName("F2: a waiter that enqueues again after the expiry gets the lock without a signal")
     default void grantsAnExpiredLockToAWaiterThatAsksAgain() {
-        String name = newName();
-        Holder holder = newHolder();
-        enter(name, holder);
-        Holder waiter = newHolder();
-        line(name, waiter);
+        ShortLeases.lengthen(leaseTime(), longLeaseTime(), leaseTime -> {
+            String name = newName();
+            Holder holder = newHolder();
+            enter(name, holder);
+            Holder waiter = newHolder();
+            line(name, waiter);
 
-        // the lease becomes short only now, or it could end before the waiter has arrived
-        assertThat(ShortLeases.shorten(backend(), name, holder, leaseTime(), time()))
-                .isTrue();
+            // the lease becomes short only now, or it could end before the waiter has arrived
+            boolean isRenewed = ShortLeases.shorten(backend(), name, holder, leaseTime, time());
 
-        enterWhenFree(name, waiter);
+            enterWhenFree(name, waiter);
+            return isRenewed;
+        });
     }
 
     @Test
