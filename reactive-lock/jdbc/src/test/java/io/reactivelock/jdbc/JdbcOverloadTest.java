@@ -16,7 +16,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A pause under load, with the default timeouts and sessions. */
 @Tag("nightly")
-@Tag("alone")
 @Execution(ExecutionMode.CONCURRENT)
 class JdbcOverloadTest {
     @RegisterExtension

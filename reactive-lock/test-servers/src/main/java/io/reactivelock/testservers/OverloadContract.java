@@ -18,6 +18,7 @@ import reactor.util.Loggers;
  * that sends many requests on one connection has no such limit. Its capacity is then the rate of sixteen callers.
  * The load never exceeds a quarter of the rate without the delay, unless that is less than one call a second. A busy
  * machine thus gets less than 70 %, and keeps a reserve for the time when it becomes busier still.
+ * The test has the tag {@code alone}, because that reserve is too small when the tests of other modules start.
  */
 public interface OverloadContract {
     /** Returns the proxy between {@link #backend()} and its server. */
@@ -40,6 +41,7 @@ public interface OverloadContract {
 
     @Test
     @Tag("nightly")
+    @Tag("alone")
     @DisplayName("G15: at 70 % of its capacity, a store is back at its rate within 30 s of a pause, with few logins")
     default void recoversFromAPause() {
         try (LockLoad load = new LockLoad(LockClient.create(backend()))) {

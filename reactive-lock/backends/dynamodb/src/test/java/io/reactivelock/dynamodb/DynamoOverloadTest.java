@@ -15,7 +15,6 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** A pause under load, with the default timeouts and a small pool. */
 @Tag("nightly")
-@Tag("alone")
 @Execution(ExecutionMode.CONCURRENT)
 class DynamoOverloadTest implements OverloadContract {
     @RegisterExtension

@@ -16,7 +16,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A pause under load, on a client of the application with a small pool. */
 @Tag("nightly")
-@Tag("alone")
 @Execution(ExecutionMode.CONCURRENT)
 class MongoOverloadTest implements OverloadContract {
     @RegisterExtension

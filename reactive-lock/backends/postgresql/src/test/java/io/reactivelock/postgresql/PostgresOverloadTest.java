@@ -14,7 +14,6 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /** A pause under load, with the default timeouts and a pool of four connections. */
 @Tag("nightly")
-@Tag("alone")
 @Execution(ExecutionMode.CONCURRENT)
 class PostgresOverloadTest implements OverloadContract {
     @RegisterExtension
