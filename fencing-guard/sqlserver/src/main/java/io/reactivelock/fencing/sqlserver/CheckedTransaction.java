@@ -36,15 +36,14 @@ final class CheckedTransaction {
     <T> Mono<T> run(Duration lockTimeout, Mono<Long> check, Mono<T> work) {
         return batch(FenceStatements.open(lockTimeout.toMillis()))
                 .defaultIfEmpty(NO_LOCK_TIMEOUT)
-                .map(FenceStatements::reset)
-                .flatMap(reset -> check.zipWhen(transaction -> work.singleOptional())
-                        .onErrorResume(e -> !SqlServerFailure.endsConnection(e), e -> rollBack(reset, e))
-                        .delayUntil(done -> commit(done.getT1(), reset)))
+                .flatMap(previous -> check.zipWhen(transaction -> work.singleOptional())
+                        .onErrorResume(e -> !SqlServerFailure.endsConnection(e), e -> rollBack(previous, e))
+                        .delayUntil(done -> commit(done.getT1(), previous)))
                 .flatMap(done -> Mono.justOrEmpty(done.getT2()));
     }
 
-    private Mono<Long> commit(long transaction, String reset) {
-        return batch(FenceStatements.commit(transaction) + reset)
+    private Mono<Long> commit(long transaction, long previousTimeout) {
+        return batch(FenceStatements.commit(transaction, previousTimeout))
                 .onErrorMap(e -> unknown(
                         "the commit was not confirmed: " + e.getMessage()
                                 + "; check the data before you repeat a write",
@@ -60,8 +59,11 @@ final class CheckedTransaction {
                 Kind.UNKNOWN, "write of '" + FencingGuardException.excerpt(resource) + "': " + reason, cause);
     }
 
-    private <T> Mono<T> rollBack(String reset, Throwable failure) {
-        return batch(reset).doOnError(failure::addSuppressed).onErrorComplete().then(Mono.error(failure));
+    private <T> Mono<T> rollBack(long previousTimeout, Throwable failure) {
+        return batch(FenceStatements.reset(previousTimeout))
+                .doOnError(failure::addSuppressed)
+                .onErrorComplete()
+                .then(Mono.error(failure));
     }
 
     /** Runs a batch. A failure leaves the session's state unknown, so it closes the connection. */

@@ -57,12 +57,14 @@ final class FenceStatements {
     }
 
     /**
-     * Builds a batch that returns a row only if it committed the given transaction. A nested COMMIT would commit
-     * nothing.
+     * Builds a batch that ends any transaction and restores the session's settings. It returns a row only if it
+     * committed the given transaction, which a nested COMMIT does not. The batch avoids {@code @@TRANCOUNT}, because
+     * the driver caches every SQL string with an at sign forever, and this one differs for each write.
      */
-    static String commit(long transaction) {
-        return "IF @@TRANCOUNT = 1 AND CURRENT_TRANSACTION_ID() = " + transaction
-                + " BEGIN COMMIT TRANSACTION; SELECT CAST(1 AS bigint); END; ";
+    static String commit(long transaction, long lockTimeoutMillis) {
+        return "SET IMPLICIT_TRANSACTIONS OFF; IF CURRENT_TRANSACTION_ID() = " + transaction
+                + " BEGIN COMMIT TRANSACTION; IF XACT_STATE() = 0 SELECT CAST(1 AS bigint); END;"
+                + " IF XACT_STATE() <> 0 ROLLBACK TRANSACTION; SET LOCK_TIMEOUT " + lockTimeoutMillis + ";";
     }
 
     static String reset(long lockTimeoutMillis) {

@@ -3,6 +3,7 @@ package io.reactivelock.fencing.sqlserver;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.MAP;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
@@ -91,7 +92,22 @@ class SqlServerGuardRepliesTest {
         assertThat(committed).hasValue(1);
         assertThat(sent).hasSize(4).noneMatch(sql -> sql.contains("HOLDLOCK"));
         assertThat(sent.get(0)).endsWith("SET LOCK_TIMEOUT 5000;");
-        assertThat(sent.get(3)).endsWith("SET IMPLICIT_TRANSACTIONS OFF; SET LOCK_TIMEOUT 1234;");
+        assertThat(sent.get(3)).startsWith("SET IMPLICIT_TRANSACTIONS OFF;").endsWith("SET LOCK_TIMEOUT 1234;");
+    }
+
+    @Test
+    void doesNotGrowTheDriversStatementCache() {
+        Mono<Integer> cached = guard.write(
+                "item",
+                token,
+                connection -> Mono.just(assertThat(connection)
+                        .extracting("connection.connectionOptions.preparedStatementCache.parsedSql", MAP)
+                        .actual()
+                        .size()));
+
+        List<Integer> sizes = cached.repeat(3).skip(1).distinct().collectList().block(PATIENCE);
+
+        assertThat(sizes).hasSize(1);
     }
 
     @Test
