@@ -120,6 +120,7 @@ final class Place {
     // The end
     private int ticksHeld;
     private boolean expired;
+    private boolean keptUntilDeadline;
     private boolean forgotten;
     private @Nullable Mono<AttemptResult> lastAnswer;
     private Mono<Boolean> releaseResult = Mono.just(false);
@@ -452,6 +453,11 @@ final class Place {
         step(step -> confirm(sentAt));
     }
 
+    /** Returns whether the node still existed when this place deleted it at its deadline. */
+    synchronized boolean wasKeptUntilDeadline() {
+        return keptUntilDeadline;
+    }
+
     synchronized @Nullable Lease lease() {
         return state == State.HELD && node != null ? new Lease(node, confirmedAt, deadline) : null;
     }
@@ -538,6 +544,7 @@ final class Place {
                 () -> own == null ? requests.deleteNodes(lockName, holder, any -> false) : requests.delete(own),
                 (next, existed) -> {
                     state = State.GONE;
+                    keptUntilDeadline = existed && expired;
                     releaseResult = Mono.just(existed && !expired);
                     if (existed && !expired) {
                         places.released.add(holder);

@@ -110,6 +110,12 @@ final class Places {
                 }))
                 .then()
                 .onErrorResume(NoNodeException.class, missing -> {
+                    // A short lease can end before its renewal is sent. Its deletion then confirms that the node
+                    // existed.
+                    held.stream()
+                            .map(Map.Entry::getValue)
+                            .filter(Place::wasKeptUntilDeadline)
+                            .forEach(place -> confirmed.add(place.holder));
                     tellOwner(missing.getPath(), true);
                     return confirm(
                             held.stream()

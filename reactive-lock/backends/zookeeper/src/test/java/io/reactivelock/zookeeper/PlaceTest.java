@@ -12,6 +12,8 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.spi.Renewal;
+import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.spi.WaitSignal.HandOff;
 import io.reactivelock.spi.WaitSignal.Turn;
@@ -40,6 +42,7 @@ import reactor.core.publisher.Mono;
 class PlaceTest {
     private static final Duration SESSION = Duration.ofMinutes(20);
     private static final Duration LEASE = Duration.ofMinutes(10);
+    private static final Duration BRIEF = Duration.ofMillis(100);
     private static final long HIGH_TOKEN = 1L << 60;
 
     private static StandaloneServer server;
@@ -47,10 +50,16 @@ class PlaceTest {
     private final String name = "place:" + holder();
     private final List<String> sent = new CopyOnWriteArrayList<>();
     private final AtomicReference<Runnable> beforeNextSession = new AtomicReference<>(() -> {});
+    private final AtomicReference<Runnable> beforeNextMulti = new AtomicReference<>(() -> {});
     private final TcpProxy proxy = TcpProxy.to(StandaloneServer.HOST, server.port());
     private final ZooKeeperLockBackend backend = ZooKeeperLockBackend.create((timeout, watcher) -> {
                 beforeNextSession.getAndSet(() -> {}).run();
-                return new RecordingHandle(proxy.host() + ":" + proxy.port(), timeout, watcher, sent::add);
+                return new RecordingHandle(proxy.host() + ":" + proxy.port(), timeout, watcher, request -> {
+                    if (request.equals("multi")) {
+                        beforeNextMulti.getAndSet(() -> {}).run();
+                    }
+                    sent.add(request);
+                });
             })
             .sessionTimeout(SESSION);
     private final ZooKeeperLockBackend other = direct();
@@ -219,6 +228,47 @@ class PlaceTest {
         } finally {
             resumed.complete(true);
         }
+    }
+
+    @Test
+    @DisplayName("C10: a short renewal succeeds although its lease ends before the reply arrives")
+    void confirmsARenewalThatEndsBeforeItsReply() {
+        AcquireCommand held = enqueue(backend, 0);
+        proxy.holdReplies();
+
+        Mono<RenewalResult> renewal = started(renewBriefly(held));
+        await("the lease has ended", () -> nodes().isEmpty());
+        proxy.releaseReplies();
+
+        assertThat(get(renewal)).isEqualTo(new RenewalResult.Renewed(held.holder(), BRIEF));
+    }
+
+    @Test
+    @DisplayName("C10: a short renewal succeeds although its lease ends before the request is sent")
+    void confirmsARenewalThatEndsBeforeItsRequest() {
+        AcquireCommand held = enqueue(backend, 0);
+        beforeNextMulti.set(() -> await("the lease has ended", () -> nodes().isEmpty()));
+
+        assertThat(get(renewBriefly(held))).isEqualTo(new RenewalResult.Renewed(held.holder(), BRIEF));
+    }
+
+    @Test
+    @DisplayName("C10: a late short renewal still reports a node that another client has deleted")
+    void reportsALossDespiteALateRenewal() {
+        AcquireCommand held = enqueue(backend, 0);
+        proxy.holdReplies();
+        release(other, held);
+        sent.clear();
+
+        Mono<RenewalResult> renewal = started(renewBriefly(held));
+        await("the lease has ended", () -> sent.contains("delete"));
+        proxy.releaseReplies();
+
+        assertThat(get(renewal)).isEqualTo(new RenewalResult.Lost(held.holder()));
+    }
+
+    private Mono<RenewalResult> renewBriefly(AcquireCommand held) {
+        return backend.renew(List.of(new Renewal(name, held.holder(), BRIEF))).single();
     }
 
     private static ZooKeeperLockBackend direct() {
