@@ -101,6 +101,16 @@ public abstract class VerifySchemaContract<D extends GuardDatabase> extends Guar
         }
 
         @ParameterizedTest
+        @ValueSource(strings = {"enter_prepared_2", "enter_session_2", "operation_name"})
+        void namesAMissingRoutineThatWritesCall(String routine) {
+            await(verifying.createSchema());
+
+            own.execute("DROP FUNCTION fencing_guard_" + routine);
+
+            assertReports(FailureReason.SCHEMA_INCOMPLETE, "fencing_guard_" + routine);
+        }
+
+        @ParameterizedTest
         @CsvSource({"CURRENT, fencing_guard_vet", "CURRENT, fencing_guard_bury", "SIXTH, fencing_guard_write"})
         void namesADisabledTrigger(String version, String trigger) { // E1
             GuardVersion.valueOf(version).start(own);
