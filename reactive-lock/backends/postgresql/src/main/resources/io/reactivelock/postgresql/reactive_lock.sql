@@ -23,6 +23,9 @@ DECLARE
     v_table   pg_catalog.oid;
     v_schema  pg_catalog.text;
     v_foreign pg_catalog.text;
+    v_owner   pg_catalog.regrole;
+    v_earlier pg_catalog.oid[];
+    v_routine pg_catalog.regprocedure;
     v_objects pg_catalog.text := $objects$
 
 -- One row per lock name, held or free. A lock is held until held_until; a release sets that to the current time.
@@ -588,19 +591,6 @@ BEGIN
     END LOOP;
 END
 $lock$;
-
--- Any role with access to the tables may call the functions, even if default privileges deny EXECUTE on new functions.
-DO $lock$
-DECLARE
-    v_function regprocedure;
-BEGIN
-    FOR v_function IN
-        SELECT oid FROM pg_proc WHERE pronamespace = 'lock_schema'::regnamespace AND left(proname, 14) = 'reactive_lock_'
-    LOOP
-        EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO PUBLIC', v_function);
-    END LOOP;
-END
-$lock$;
 $objects$;
 BEGIN
     IF v_timeout OPERATOR(pg_catalog.=) '0' THEN
@@ -626,10 +616,20 @@ BEGIN
         RAISE EXCEPTION 'only the owner may create or upgrade reactive_lock in schema %, but the current user is %',
             v_schema, current_user USING ERRCODE = 'RL003';
     END IF;
+    v_earlier := ARRAY(SELECT oid FROM pg_proc
+        WHERE pronamespace = quote_ident(v_schema)::regnamespace AND left(proname, 14) = 'reactive_lock_');
     EXECUTE replace(replace(v_objects, 'lock_schema.', quote_ident(v_schema) || '.'),
         '''lock_schema''', quote_literal(quote_ident(v_schema)));
+    -- All roles may call a new function, even if default privileges deny it, because the table privileges decide.
+    -- An existing function keeps the privileges that its owner has chosen.
+    FOR v_routine IN
+        SELECT oid FROM pg_proc WHERE pronamespace = quote_ident(v_schema)::regnamespace AND oid <> ALL (v_earlier)
+            AND left(proname, 14) = 'reactive_lock_'
+    LOOP
+        EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO PUBLIC', v_routine);
+    END LOOP;
     -- An object that another role created first would be called or read as if it were ours.
-    SELECT string_agg(object, ', ') INTO v_foreign FROM (
+    SELECT string_agg(object, ', '), min(owner) INTO v_foreign, v_owner FROM (
         SELECT 'table ' || relname AS object, relowner AS owner FROM pg_class
         WHERE relnamespace = quote_ident(v_schema)::regnamespace AND relname IN ('reactive_lock', 'reactive_lock_waiter', 'reactive_lock_note',
             'reactive_lock_limit', 'reactive_lock_permit')
@@ -641,8 +641,9 @@ BEGIN
         UNION ALL SELECT nspowner FROM pg_namespace WHERE nspname = v_schema
         UNION ALL SELECT datdba FROM pg_database WHERE datname = current_database());
     IF v_foreign IS NOT NULL THEN
-        RAISE EXCEPTION 'another role owns these objects in schema % and could change them: %', v_schema, v_foreign
-            USING ERRCODE = 'RL003';
+        RAISE EXCEPTION 'another role owns objects in schema % and could change them. If that role is this application''s '
+            'other user, run ALTER ROLE % SET role = % and reconnect. The objects: %',
+            v_schema, quote_ident(session_user), v_owner, v_foreign USING ERRCODE = 'RL003';
     END IF;
     PERFORM pg_catalog.set_config('search_path', v_path, true);
     PERFORM pg_catalog.set_config('lock_timeout', v_timeout, true);

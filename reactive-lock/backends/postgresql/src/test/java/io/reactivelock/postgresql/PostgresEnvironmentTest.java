@@ -116,6 +116,18 @@ class PostgresEnvironmentTest {
     }
 
     @Test
+    void createSchemaDoesNotRestoreRevokedPrivileges() {
+        fixture.execute("REVOKE EXECUTE ON ALL ROUTINES IN SCHEMA " + fixture.schema + " FROM PUBLIC");
+
+        with(Map.of()).createSchema().block(PATIENCE);
+
+        assertThat(fixture.query(
+                        "SELECT count(*)::text FROM pg_proc WHERE has_function_privilege('public', oid, 'EXECUTE')"
+                                + " AND pronamespace = current_schema()::regnamespace"))
+                .isEqualTo("0");
+    }
+
+    @Test
     @DisplayName("concurrent attempts do not fail if transactions are serializable by default")
     void answersConcurrentAttemptsUnderASerializableDefault() {
         PostgresLockBackend backend = with(Map.of("default_transaction_isolation", "serializable"));

@@ -24,6 +24,12 @@ class ReleasedFunctionsTest {
     /** Each version of this function has the same effect. Nothing calls it, and the manual names a newer procedure. */
     private static final String RAISE = "fencing_guard_raise";
 
+    /**
+     * Today's version only adds a privilege check. A new name would not protect it, because a released script installs
+     * its own version for all roles in either case.
+     */
+    private static final String TERMINATE = "fencing_guard_terminate_as_login";
+
     /** Today's function has other parameters than that of format 1, so both coexist. */
     private static final String NOTE = "fencing_guard_note";
 
@@ -43,6 +49,7 @@ class ReleasedFunctionsTest {
         Map<String, String> released = bodies(release.sources());
         released.keySet().retainAll(today.keySet());
         released.remove(RAISE);
+        released.remove(TERMINATE);
         if (release == Release.F91FA14) {
             released.remove(NOTE);
         }
