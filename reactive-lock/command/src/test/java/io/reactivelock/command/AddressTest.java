@@ -11,9 +11,13 @@ import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.r2dbc.spi.Option;
 import io.reactivelock.command.store.Address;
 import io.reactivelock.command.store.Certificates;
+import io.reactivelock.command.store.Drivers;
+import io.reactivelock.command.store.OpenStore;
 import io.reactivelock.command.store.RedisDriver;
 import io.reactivelock.command.store.SqlDriver;
 import io.reactivelock.command.store.Tls;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.testservers.Ports;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,12 +39,28 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** No test of this class connects, and each address that reaches a driver has a loopback host. */
+/** No test of this class needs a server, and each address that reaches a driver has a loopback host. */
 @DisplayName("The address of a store")
 @Tag("full")
 class AddressTest {
     private static Address parse(String url) {
         return Address.parse(url, "--store");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "kubernetes, '', true",
+        "kubernetes, ?trustRecordAge=false, false",
+        "mongodb, '', true",
+        "mongodb, ?trustRecordAge=false, false",
+        "mongodb, ?tls=true&trustRecordAge=off, false"
+    })
+    void passesOnWhetherToTrustTheAgeOfARecord(String scheme, String query, boolean expected) {
+        OpenStore<LockBackend> store =
+                Drivers.backend(parse(scheme + "://127.0.0.1:" + Ports.free() + "/shop" + query), null);
+        store.value().close().then(store.close()).block(Duration.ofMinutes(2));
+
+        assertThat(store.value()).hasFieldOrPropertyWithValue("backend.trustRecordAge", expected);
     }
 
     @ParameterizedTest

@@ -4,8 +4,9 @@ import java.time.Duration;
 import java.util.Objects;
 
 /**
- * The time since a record was written, by two independent witnesses. Only the shorter time counts, so neither a wrong
- * clock of a server nor one of a client ends a lease early. A time can be negative. Immutable.
+ * The time since a record was written, by the clocks of the servers and by those of the clients. Only the shorter time
+ * counts, so a lease ends early only if both are too long. One wrong clock is enough for that if its host runs both a
+ * server and a client. A time can be negative. Immutable.
  *
  * @param byServer the server's time now, minus its time at the write; rounded down
  * @param byClients this machine's time of day now, minus the time of day that the writer has stored with the record

@@ -35,6 +35,9 @@ import reactor.util.Loggers;
  * delays it by a whole lease time from its first read. A running client frees its own expired locks, and keeps watching
  * other held locks in the background.
  *
+ * <p>The age depends on wall clocks, so clock skew can end a lease early; see {@link RecordAge}. A client ignores the
+ * age if it has seen the record change within the last lease time, or if {@code trustRecordAge} is false.
+ *
  * <p>Thread-safe. Create one backend per client; several processes share the store. Closing the backend leaves the
  * store open. See {@code docs/stores/records.md} for limits and costs.
  */
@@ -48,6 +51,7 @@ public final class RecordLockBackend implements LockBackend {
     private final LockDirectory directory;
     private final WatchedRecords watched = new WatchedRecords(this::free);
     private final RecordAges ages;
+    private final boolean trustRecordAge;
 
     /**
      * The effect of a request on the current record.
@@ -60,12 +64,25 @@ public final class RecordLockBackend implements LockBackend {
     private record Write(LockRecord expected, LockRecord next) {}
 
     /**
-     * Creates a backend on the given store.
+     * Creates a backend that trusts the age of a record.
      *
      * @param store the store of the records; the backend does not close it
      * @param consistency the store's guarantee when its servers fail
      */
     public RecordLockBackend(RecordStore store, Consistency consistency) {
+        this(store, consistency, true);
+    }
+
+    /**
+     * Creates a backend on the given store.
+     *
+     * @param store the store of the records; the backend does not close it
+     * @param consistency the store's guarantee when its servers fail
+     * @param trustRecordAge false to ignore wall clocks. The backend then takes an expired lock only after watching it
+     *     for a whole lease time, which a process that tries once never does
+     */
+    public RecordLockBackend(RecordStore store, Consistency consistency, boolean trustRecordAge) {
+        this.trustRecordAge = trustRecordAge;
         this.store = Objects.requireNonNull(store, "store");
         this.consistency = Objects.requireNonNull(consistency, "consistency");
         this.directory = new RecordDirectory(store);
@@ -153,7 +170,7 @@ public final class RecordLockBackend implements LockBackend {
     private <T> Mono<T> apply(String name, LockRecord record, Function<WatchedRecord, Change<T>> rule) {
         WatchedRecord seen = watched.see(name, record);
         Change<T> change = rule.apply(seen);
-        return change.answer instanceof AttemptResult.Busy && !seen.isDated()
+        return trustRecordAge && change.answer instanceof AttemptResult.Busy && !seen.isDated()
                 ? ages.date(name, seen).flatMap(dated -> carryOut(name, record, rule.apply(dated), rule))
                 : carryOut(name, record, change, rule);
     }

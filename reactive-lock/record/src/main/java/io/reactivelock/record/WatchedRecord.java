@@ -37,9 +37,9 @@ record WatchedRecord(LockRecord record, Scheduler clock, long since, boolean own
         return record.equals(next.record) ? new WatchedRecord(record, clock, since, own, next.lookedAt, isDated) : this;
     }
 
-    /** A lock that has changed since a recent look is in use, so a client that keeps looking needs no date. */
+    /** Ignores the age of a record that has appeared so recently that only a wrong clock could show it as expired. */
     WatchedRecord after(WatchedRecord other) {
-        boolean isRecent = lookedAt - other.lookedAt < CLOCKS_APART.toNanos();
+        boolean isRecent = lookedAt - other.lookedAt - CLOCKS_APART.toNanos() < leaseNanos();
         return new WatchedRecord(record, clock, since, own, lookedAt, isDated || isRecent);
     }
 

@@ -66,9 +66,27 @@ class RecordAgeTest {
         store.records.put(NAME, HELD.renewed(LEASE.toMillis()));
         assertThat(attempt(backend)).isEqualTo(new Busy(LEASE));
 
-        time.advanceTimeBy(Duration.ofSeconds(5));
+        time.advanceTimeBy(Duration.ofMillis(34_999));
         store.records.put(NAME, HELD.renewed(1).renewed(LEASE.toMillis()));
-        assertThat(attempt(backend)).as("after a gap").isInstanceOf(Granted.class);
+        assertThat(attempt(backend))
+                .as("within the lease time and the clock margin")
+                .isEqualTo(new Busy(LEASE));
+
+        time.advanceTimeBy(Duration.ofSeconds(35));
+        store.records.put(NAME, HELD.renewed(1).renewed(1).renewed(LEASE.toMillis()));
+        assertThat(attempt(backend)).as("after a longer gap").isInstanceOf(Granted.class);
+    }
+
+    @Test
+    @DisplayName("H20: without trust in the age, a client watches even an old record for a whole lease time")
+    void ignoresTheAgeOnRequest() {
+        store.age = age(Duration.ofDays(1));
+        RecordLockBackend backend = new RecordLockBackend(store, Consistency.LINEARIZABLE, false);
+        backend.start(time);
+
+        assertThat(attempt(backend)).isEqualTo(new Busy(LEASE));
+        time.advanceTimeBy(Duration.ofMillis(30_600));
+        assertThat(attempt(backend)).isInstanceOf(Granted.class);
     }
 
     @Test

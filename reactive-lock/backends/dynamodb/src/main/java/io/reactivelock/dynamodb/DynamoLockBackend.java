@@ -28,9 +28,11 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
  * <p>Thread-safe. The backend does not close the SDK's client. See {@code docs/stores/records.md}.
  */
 public final class DynamoLockBackend extends DelegatingLockBackend {
-    private DynamoLockBackend(DynamoDbAsyncClient client, String table) {
-        super(new RecordLockBackend(
-                new DynamoRecordStore(client, table, Schedulers.parallel()), Consistency.LINEARIZABLE));
+    private final DynamoRecordStore store;
+
+    private DynamoLockBackend(DynamoRecordStore store, boolean trustRecordAge) {
+        super(new RecordLockBackend(store, Consistency.LINEARIZABLE, trustRecordAge));
+        this.store = store;
     }
 
     /**
@@ -43,6 +45,19 @@ public final class DynamoLockBackend extends DelegatingLockBackend {
      * @return the backend
      */
     public static DynamoLockBackend create(DynamoDbAsyncClient client, String table) {
-        return new DynamoLockBackend(Objects.requireNonNull(client, "client"), Objects.requireNonNull(table, "table"));
+        Objects.requireNonNull(client, "client");
+        Objects.requireNonNull(table, "table");
+        return new DynamoLockBackend(new DynamoRecordStore(client, table, Schedulers.parallel()), true);
+    }
+
+    /**
+     * Sets whether the timestamps of a record can prove that it has expired; see {@link RecordLockBackend}.
+     *
+     * @param value true by default. With false, clock skew never makes the backend take a held lock, but a process
+     *     that tries once cannot take an expired one
+     * @return a new backend on the same client, to use instead of this one
+     */
+    public DynamoLockBackend trustRecordAge(boolean value) {
+        return new DynamoLockBackend(store, value);
     }
 }

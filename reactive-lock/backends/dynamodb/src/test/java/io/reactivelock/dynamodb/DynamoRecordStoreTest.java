@@ -7,6 +7,8 @@ import io.reactivelock.record.LockRecord;
 import io.reactivelock.record.RecordAge;
 import io.reactivelock.record.RecordStore;
 import io.reactivelock.record.RecordStoreContract;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.time.Duration;
@@ -97,6 +99,22 @@ class DynamoRecordStoreTest implements RecordStoreContract {
         assertThat(get(store.age(name, held).hasElement())).isFalse();
         date = "Mon, 1 Jan 2001 10:01:00 GMT";
         assertThat(get(store.age(name, held))).isEqualTo(new RecordAge(Duration.ofSeconds(59), Duration.ZERO));
+    }
+
+    @Test
+    @DisplayName("H20: a first attempt takes an old item only if the backend trusts its age")
+    void takesAnOldItemOnlyWithTrust() {
+        date = "Mon, 1 Jan 2001 10:00:00 GMT";
+        get(store.read(name).then(store.create(name, held)));
+        date = null;
+        AcquireCommand command = new AcquireCommand(name, DynamoFixture.holder(), Duration.ofMinutes(10), 0, 1);
+        DynamoLockBackend trusting = DynamoLockBackend.create(client, DynamoFixture.TABLE);
+        DynamoLockBackend wary = trusting.trustRecordAge(false);
+
+        assertThat(get(wary.tryAcquire(command).delayUntil(result -> wary.close())))
+                .isInstanceOf(AttemptResult.Busy.class);
+        assertThat(get(trusting.tryAcquire(command).delayUntil(result -> trusting.close())))
+                .isInstanceOf(AttemptResult.Granted.class);
     }
 
     @Test

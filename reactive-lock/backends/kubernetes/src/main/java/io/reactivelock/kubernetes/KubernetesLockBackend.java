@@ -50,7 +50,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
     private final RenewalQueue renewals;
 
     private KubernetesLockBackend(LeaseApi api, LeaseStore store) {
-        super(new RecordLockBackend(store, Consistency.LINEARIZABLE));
+        super(new RecordLockBackend(store, Consistency.LINEARIZABLE, store.trustRecordAge));
         this.api = api;
         this.store = store;
         this.notes = store.new Notes();
@@ -143,6 +143,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
         private Map<String, String> variables = System.getenv();
         private Path account = Path.of("/var/run/secrets/kubernetes.io/serviceaccount");
         private Duration replyTimeout = Duration.ofSeconds(5);
+        private boolean trustRecordAge = true;
         private @Nullable String url;
         private @Nullable String namespace;
         private @Nullable String identity;
@@ -249,6 +250,18 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
         }
 
         /**
+         * Sets whether the timestamps of a Lease can prove that it has expired; see {@link RecordLockBackend}.
+         *
+         * @param value true by default. With false, clock skew never makes this backend take a held lock, but a
+         *     process that tries once cannot take an expired one
+         * @return this builder
+         */
+        public Builder trustRecordAge(boolean value) {
+            trustRecordAge = value;
+            return this;
+        }
+
+        /**
          * Replaces the pod that this process runs in, for a test or an unusual mount.
          *
          * @param environment the variables, with {@code KUBERNETES_SERVICE_HOST} and {@code KUBERNETES_SERVICE_PORT}
@@ -290,7 +303,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
             Scheduler timer = Schedulers.parallel();
             LeaseApi api = new LeaseApi(new Connections(server, context, bearer, replyTimeout, timer), space, timer);
             String instance = identity != null ? identity : variables.getOrDefault("HOSTNAME", "reactive-lock");
-            return new KubernetesLockBackend(api, new LeaseStore(api, instance));
+            return new KubernetesLockBackend(api, new LeaseStore(api, instance, trustRecordAge));
         }
 
         private String urlOfPod() {

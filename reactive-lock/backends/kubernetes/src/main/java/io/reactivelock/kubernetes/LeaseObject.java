@@ -123,12 +123,12 @@ record LeaseObject(JsonObject json, Instant date) {
     }
 
     /** Returns whether a client has created this Lease, and its deletion loses no live holder, note or token. */
-    boolean isUnusedFor(Duration unused, Instant now) {
+    boolean isUnusedFor(Duration unused, Instant now, boolean trustsAge) {
         try {
             LockRecord record = record("");
             return MANAGER.equals(child(metadata(), "labels").getString(MANAGED_BY))
                     && !date.isBefore(lastWrite().plus(unused))
-                    && (record.holder() == null || isAbandoned(record, now))
+                    && (record.holder() == null || (trustsAge && isAbandoned(record, now)))
                     && record.lastToken() <= tokenFloor()
                     && note().isEmpty();
         } catch (LockBackendException malformed) {

@@ -33,6 +33,7 @@ final class LeaseStore implements RecordStore {
 
     private final LeaseApi api;
     private final String instance;
+    final boolean trustRecordAge;
     private final VersionTokens tokens = new VersionTokens();
     private final FirstSweep firstSweep = new FirstSweep(Mono.defer(() -> deleteUnused("", LeaseObject.RETENTION)));
     private volatile Scheduler clock = Schedulers.parallel();
@@ -45,9 +46,10 @@ final class LeaseStore implements RecordStore {
         }
     });
 
-    LeaseStore(LeaseApi api, String instance) {
+    LeaseStore(LeaseApi api, String instance, boolean trustRecordAge) {
         this.api = api;
         this.instance = instance;
+        this.trustRecordAge = trustRecordAge;
     }
 
     /** Sets the source of the dates in the spec. They can only contradict the server's, and so lengthen a wait. */
@@ -179,12 +181,17 @@ final class LeaseStore implements RecordStore {
                 .concatMapIterable(LeaseApi.Page::leases, 1)
                 .filter(lease ->
                         lease.lockName().filter(name -> name.startsWith(prefix)).isPresent())
-                .filter(lease -> lease.isUnusedFor(unused, date()))
+                .filter(lease -> lease.isUnusedFor(unused, date(), trustsAgeOf(lease)))
                 .take(DELETIONS_PER_STEP)
                 .concatMap(lease -> api.delete(lease.lockName().orElseThrow(), lease.preconditions())
                         .thenReturn(lease))
                 .count()
                 .map(deleted -> deleted == DELETIONS_PER_STEP);
+    }
+
+    /** A lock that this client has used is left to its watch, which may have seen a renewal just now. (H20) */
+    private boolean trustsAgeOf(LeaseObject lease) {
+        return trustRecordAge && !recent.containsKey(lease.lockName().orElseThrow());
     }
 
     /** The notes, which share the Lease of their lock, so that one read finds the leader of any program. */

@@ -26,6 +26,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.KubernetesExtension;
+import io.reactivelock.testservers.KubernetesServer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -63,7 +64,7 @@ class LeaseStoreTest implements RecordStoreContract {
 
     @Override
     public RecordStore store() {
-        return new LeaseStore(api, "pod-1");
+        return new LeaseStore(api, "pod-1", true);
     }
 
     @Test
@@ -141,6 +142,21 @@ class LeaseStoreTest implements RecordStoreContract {
 
         await(() -> namespace.leaseNames().size() == 2);
         assertThat(namespace.leaseNames()).containsExactlyInAnyOrder("held", NAME);
+    }
+
+    @Test
+    @DisplayName("H20: old dates do not end a lease for a client that distrusts them, or that has seen the last write")
+    void keepsALeaseDespiteItsDates() {
+        granted(backend, NAME, holder);
+        backdateForClients(NAME);
+        backdate(NAME);
+        LockBackend wary = namespace.open(
+                namespace.builder(KubernetesServer.shared().port()).trustRecordAge(false));
+
+        get(backend.forgetUnused("", Duration.ZERO));
+        get(wary.forgetUnused("", Duration.ZERO));
+
+        assertThat(get(attempt(wary, NAME, newHolder()))).isInstanceOf(AttemptResult.Busy.class);
     }
 
     private void backdateForClients(String name) {

@@ -36,11 +36,13 @@ import reactor.core.publisher.Mono;
 public final class MongoLockBackend extends DelegatingLockBackend {
     private static final int OPERATION_TIMEOUT_SECONDS = 10;
 
+    private final MongoCollection<Document> records;
     private final LockNotes notes;
     private final Runnable closeClient;
 
-    private MongoLockBackend(MongoCollection<Document> records, Runnable closeClient) {
-        super(new RecordLockBackend(new MongoRecordStore(records), Consistency.LINEARIZABLE));
+    private MongoLockBackend(MongoCollection<Document> records, Runnable closeClient, boolean trustRecordAge) {
+        super(new RecordLockBackend(new MongoRecordStore(records), Consistency.LINEARIZABLE, trustRecordAge));
+        this.records = records;
         this.notes = new MongoNotes(records);
         this.closeClient = closeClient;
     }
@@ -59,7 +61,7 @@ public final class MongoLockBackend extends DelegatingLockBackend {
     public static MongoLockBackend create(String connectionString) {
         ConnectionString parsed = new ConnectionString(connectionString);
         MongoClient client = MongoClients.create(MongoDefaults.settings(parsed).build());
-        return new MongoLockBackend(MongoDefaults.locks(client, parsed), client::close);
+        return new MongoLockBackend(MongoDefaults.locks(client, parsed), client::close, true);
     }
 
     /**
@@ -72,7 +74,18 @@ public final class MongoLockBackend extends DelegatingLockBackend {
     public static MongoLockBackend create(MongoCollection<Document> locks) {
         boolean limited = Objects.requireNonNull(locks, "locks").getTimeout(TimeUnit.MILLISECONDS) != null;
         return new MongoLockBackend(
-                limited ? locks : locks.withTimeout(OPERATION_TIMEOUT_SECONDS, TimeUnit.SECONDS), () -> {});
+                limited ? locks : locks.withTimeout(OPERATION_TIMEOUT_SECONDS, TimeUnit.SECONDS), () -> {}, true);
+    }
+
+    /**
+     * Sets whether the timestamps of a record can prove that it has expired; see {@link RecordLockBackend}.
+     *
+     * @param value true by default. With false, clock skew never makes the backend take a held lock, but a process
+     *     that tries once cannot take an expired one
+     * @return a new backend on the same client, to use instead of this one
+     */
+    public MongoLockBackend trustRecordAge(boolean value) {
+        return new MongoLockBackend(records, closeClient, value);
     }
 
     @Override

@@ -12,11 +12,14 @@ import com.mongodb.event.CommandStartedEvent;
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;
 import com.mongodb.reactivestreams.client.MongoCollection;
+import io.reactivelock.Holder;
 import io.reactivelock.record.LockRecord;
 import io.reactivelock.record.RecordAge;
 import io.reactivelock.record.RecordListing;
 import io.reactivelock.record.RecordStore;
 import io.reactivelock.record.RecordStoreContract;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.testservers.MongoServer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -139,6 +142,25 @@ class MongoRecordStoreTest implements RecordStoreContract {
         assertThat(MongoFixture.get(store.replace(name, record, next))).isTrue();
         assertThat(MongoFixture.get(store.age(name, record))).isEqualTo(RecordAge.ZERO);
         assertThat(MongoFixture.get(store.age(name, next)).byServer()).isLessThan(Duration.ofHours(1));
+    }
+
+    @Test
+    @DisplayName("H20: a first attempt takes an old record only if the backend trusts its age")
+    void takesAnOldRecordOnlyWithTrust() {
+        String name = MongoFixture.name();
+        MongoCollection<Document> records =
+                MongoRecordStore.ofMajority(client.getDatabase("reactive_lock").getCollection("records"));
+        MongoFixture.get(store.create(name, new LockRecord(1, new Holder(1, 1), 1, 1, 600_000, null)));
+        Document longAgo = new Document("writtenAt", new BsonTimestamp(1, 1)).append("sentAt", 1L);
+        MongoFixture.get(Mono.from(records.updateOne(new Document("_id", name), new Document("$set", longAgo))));
+        AcquireCommand command = new AcquireCommand(name, new Holder(2, 2), Duration.ofMinutes(10), 0, 1);
+        MongoLockBackend trusting = MongoLockBackend.create(records);
+        MongoLockBackend wary = MongoLockBackend.create(records).trustRecordAge(false);
+
+        assertThat(MongoFixture.get(wary.tryAcquire(command).delayUntil(result -> wary.close())))
+                .isInstanceOf(AttemptResult.Busy.class);
+        assertThat(MongoFixture.get(trusting.tryAcquire(command).delayUntil(result -> trusting.close())))
+                .isInstanceOf(AttemptResult.Granted.class);
     }
 
     private static Document freeRecord(String name) {

@@ -21,7 +21,9 @@ import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import javax.net.ssl.SSLContext;
 import org.apache.zookeeper.ZooKeeper;
@@ -172,7 +174,8 @@ public final class Drivers {
             if (!inPod && account != null) {
                 throw new IllegalArgumentException("serviceAccount needs the host " + IN_CLUSTER);
             }
-            KubernetesLockBackend.Builder builder = KubernetesLockBackend.builder();
+            KubernetesLockBackend.Builder builder = KubernetesLockBackend.builder()
+                    .trustRecordAge(takeTrustRecordAge(new HashMap<>(address.parameters())));
             if (!inPod) {
                 builder.url((tls.isOn() ? "https://" : "http://") + address.host());
             }
@@ -192,17 +195,24 @@ public final class Drivers {
         }
     }
 
+    private static boolean takeTrustRecordAge(Map<String, String> parameters) {
+        return Tls.takeFlag(parameters, "trustRecordAge").orElse(true);
+    }
+
     private static final class MongoDriver {
         static OpenStore<LockBackend> backend(Address address) {
             Tls tls = address.tls();
             StringJoiner query = new StringJoiner("&", "?", "").add("tls=" + tls.isOn());
-            address.parameters().forEach((name, value) -> query.add(name + "=" + encode(value)));
+            Map<String, String> parameters = new HashMap<>(address.parameters());
+            boolean trustRecordAge = takeTrustRecordAge(parameters);
+            parameters.forEach((name, value) -> query.add(name + "=" + encode(value)));
             String login =
                     encode(address.user()) + (address.password().isEmpty() ? "" : ":") + encode(address.password());
             String url = address.scheme() + "://" + (login.isEmpty() ? "" : login + "@") + address.hostList() + "/"
                     + encode(address.database()) + query;
             if (!tls.isOn()) {
-                return OpenStore.withoutSchema(MongoLockBackend.create(url), Mono.empty());
+                return OpenStore.withoutSchema(
+                        MongoLockBackend.create(url).trustRecordAge(trustRecordAge), Mono.empty());
             }
             SSLContext context = Certificates.of(tls).context();
             ConnectionString parsed = new ConnectionString(url);
@@ -211,7 +221,8 @@ public final class Drivers {
                     .applyToSslSettings(ssl -> ssl.context(context).invalidHostNameAllowed(!tls.checksHost()))
                     .build());
             return OpenStore.withoutSchema(
-                    MongoLockBackend.create(MongoDefaults.locks(client, parsed)), Mono.fromRunnable(client::close));
+                    MongoLockBackend.create(MongoDefaults.locks(client, parsed)).trustRecordAge(trustRecordAge),
+                    Mono.fromRunnable(client::close));
         }
 
         private static String encode(String text) {

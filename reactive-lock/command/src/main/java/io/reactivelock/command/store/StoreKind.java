@@ -50,7 +50,7 @@ public enum StoreKind {
                     + " tcpAbortiveClose timezone tinyInt1isBit tlsProtocol transactionReplay useServerPrepStmts"),
     ETCD(2379, "etcd http", "etcds https", "user password"),
     ZOOKEEPER(2181, "zookeeper", "", ""),
-    KUBERNETES(443, "kubernetes", "", "tokenFile serviceAccount"),
+    KUBERNETES(443, "kubernetes", "", "tokenFile serviceAccount trustRecordAge"),
     MONGODB(
             27017,
             "mongodb mongodb+srv",
@@ -61,7 +61,7 @@ public enum StoreKind {
                     + " proxyPassword proxyPort proxyUsername readConcernLevel readPreference readPreferenceTags"
                     + " replicaSet retryReads retryWrites safe serverMonitoringMode serverSelectionTimeoutMS"
                     + " socketTimeoutMS srvMaxHosts srvServiceName timeoutMS uuidRepresentation w waitQueueTimeoutMS"
-                    + " wtimeoutMS zlibCompressionLevel");
+                    + " wtimeoutMS zlibCompressionLevel trustRecordAge");
 
     private static final class Names {
         static final String REDIS = "user password database timeout clientName libraryName libraryVersion";

@@ -149,7 +149,7 @@ public record Tls(
         return modes;
     }
 
-    private static Optional<Boolean> takeFlag(Map<String, String> parameters, String name) {
+    static Optional<Boolean> takeFlag(Map<String, String> parameters, String name) {
         return Optional.ofNullable(parameters.remove(name)).map(text -> switch (text.toLowerCase(Locale.ROOT)) {
             case "true", "1", "yes", "on" -> true;
             case "false", "0", "no", "off" -> false;

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
+import org.springframework.boot.context.properties.bind.DefaultValue;
 
 /**
  * Properties of the locks in Kubernetes. A pod needs none of them.
@@ -14,13 +15,16 @@ import org.springframework.boot.context.properties.ConfigurationProperties;
  * @param namespace Namespace of the Leases. Defaults to that of the pod.
  * @param tokenFile File with the bearer token, which may rotate. Defaults to that of the pod's service account.
  * @param caFile File with the certificates that may sign the server's. Defaults to that of the pod.
+ * @param trustRecordAge Whether the timestamps of a Lease can prove that it has expired. If false, clock skew cannot end
+ *     a lease early, but a new instance must watch an expired lock for a whole lease time.
  */
 @ConfigurationProperties("reactive-lock.kubernetes")
 record KubernetesProperties(
         @Nullable String url,
         @Nullable String namespace,
         @Nullable String tokenFile,
-        @Nullable String caFile) {
+        @Nullable String caFile,
+        @DefaultValue("true") boolean trustRecordAge) {
     /**
      * @throws StartupException if a setting is missing or invalid
      */
@@ -31,7 +35,7 @@ record KubernetesProperties(
             Optional.ofNullable(namespace).ifPresent(backend::namespace);
             Optional.ofNullable(tokenFile).map(Path::of).ifPresent(backend::tokenFile);
             Optional.ofNullable(caFile).map(Path::of).ifPresent(backend::caFile);
-            return backend.build();
+            return backend.trustRecordAge(trustRecordAge).build();
         } catch (IllegalArgumentException e) {
             throw new StartupException(
                     "The locks cannot use Kubernetes: " + e.getMessage() + ".",

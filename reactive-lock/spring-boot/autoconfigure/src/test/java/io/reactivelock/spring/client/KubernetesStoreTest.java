@@ -40,6 +40,18 @@ class KubernetesStoreTest {
     }
 
     @Test
+    void trustsTheAgeOfALeaseUnlessThePropertyForbidsIt() {
+        ApplicationContextRunner shop = APPLICATION.withPropertyValues("reactive-lock.kubernetes.namespace=shop");
+        shop.run(context -> assertThat(context)
+                .getBean(LockBackend.class)
+                .hasFieldOrPropertyWithValue("store.trustRecordAge", true));
+        shop.withPropertyValues("reactive-lock.kubernetes.trust-record-age=false")
+                .run(context -> assertThat(context)
+                        .getBean(LockBackend.class)
+                        .hasFieldOrPropertyWithValue("store.trustRecordAge", false));
+    }
+
+    @Test
     void aMissingSettingOrArtifactStopsTheStart() {
         APPLICATION.run(context -> assertThat(context).getFailure().hasStackTraceContaining("namespace must have"));
         APPLICATION
