@@ -1,6 +1,11 @@
+import io.r2dbc.spi.Connection;
 import io.reactivelock.*;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.recipes.MultiLock;
+import io.reactivelock.recipes.ReadWriteLock;
 import io.reactivelock.redis.RedisLockBackend;
 import java.time.Duration;
+import java.util.function.Function;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -8,10 +13,23 @@ abstract class Preamble {
     LockClient locks;
     LockRequest request;
     Orders repository;
+    R2dbcFencingGuard guard;
 
     abstract Mono<Order> work(Lease lease);
 
     abstract Order blockingWork();
+
+    abstract Mono<Void> inTransaction(Function<Connection, Mono<Void>> work);
+
+    abstract Mono<Void> debit(Connection connection);
+
+    abstract Mono<Image> render();
+
+    abstract Mono<Image> placeholder();
+
+    abstract Mono<Report> report();
+
+    abstract Mono<Void> change(Connection connection);
 }
 
 record Order(String id) {}
@@ -21,3 +39,7 @@ interface Orders {
 
     Mono<Order> save(Order order);
 }
+
+record Image(byte[] bytes) {}
+
+record Report(String text) {}

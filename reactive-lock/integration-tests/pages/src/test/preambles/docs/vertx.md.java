@@ -1,3 +1,5 @@
+import io.lettuce.core.RedisClient;
+import io.lettuce.core.resource.ClientResources;
 import io.reactivelock.*;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.operate.*;

@@ -8,7 +8,7 @@ enum Accepted {
             "A check would triple the round trips of every read."),
     UNWRAPPED_OBJECT(
             Effect.UNCHECKED,
-            "An unwrapped object of the driver writes unchecked in auto-commit. Only an enforced table stops it.",
+            "An unwrapped driver object writes unchecked in auto-commit. Only an enforced table stops it.",
             "The guard sees neither the call nor its commit."),
     RELEASED_ENTRY(
             Effect.UNCHECKED,
@@ -17,68 +17,68 @@ enum Accepted {
             "The next holder finds a running procedure by those locks."),
     STATEMENT_BEHIND_AN_END(
             Effect.REFUSED,
-            "On PostgreSQL, a text with a statement after a `COMMIT` or `ROLLBACK` is refused inside a transaction,"
-                    + " and on any connection through a pooler.",
-            "That statement would commit in a transaction of its own, which no check can reach."),
+            "On PostgreSQL, an SQL string with a statement after a `COMMIT` or `ROLLBACK` is rejected inside a"
+                    + " transaction, and on any connection through a pooler.",
+            "That statement would commit in its own transaction, which no check can reach."),
     REVIVING_TEXT(
             Effect.OTHER_ERROR,
-            "On PostgreSQL, a text with `ROLLBACK TO SAVEPOINT`, a write and `COMMIT` fails with `25P02` in a failed"
-                    + " transaction that has not entered its resources. Only a rollback of the whole"
+            "On PostgreSQL, an SQL string with `ROLLBACK TO SAVEPOINT`, a write and `COMMIT` fails with `25P02` in a"
+                    + " failed transaction that has not entered its resources. Only a rollback of the whole"
                     + " transaction may follow.",
-            "The guard cannot check a failed transaction, and the text would revive and commit it."),
+            "The guard cannot check a failed transaction, and the string would revive and commit it."),
     UNCHECKABLE(
             Effect.REFUSED,
-            "On MySQL and MariaDB, `LOCK TABLES`, a `FLUSH` that locks, `XA START`, and a `SET` that computes the mode,"
-                    + " such as `SET autocommit = @saved`, are refused before they are sent.",
+            "On MySQL and MariaDB, `LOCK TABLES`, a `FLUSH` that locks, `XA START`, and a `SET` that computes the"
+                    + " mode, such as `SET autocommit = @saved`, are rejected before they are sent.",
             "A session with locked tables cannot read the fence. The other two can commit without a check."),
     ROLLBACK_BEHIND_A_WRITE(
             Effect.REFUSED,
-            "On MySQL and MariaDB, a text that writes in auto-commit and then sends `ROLLBACK` is refused.",
+            "On MySQL and MariaDB, an SQL string that writes in auto-commit and then sends `ROLLBACK` is rejected.",
             "The rollback would also undo the write, which waits for its check."),
     PREPARED_SWITCH(
             Effect.REFUSED,
-            "On MySQL and MariaDB, JDBC refuses a prepared `SET autocommit = 1` after a `BEGIN` in auto-commit.",
+            "On MySQL and MariaDB, JDBC rejects a prepared `SET autocommit = 1` after a `BEGIN` in auto-commit.",
             "The guard has turned auto-commit off there, so the statement would commit."),
     WRITE_BEHIND_A_ROLLBACK(
             Effect.REFUSED,
-            "On R2DBC, a write that is subscribed while a rollback is under way is refused, unless a new transaction"
-                    + " begins before it.",
-            "That write belongs to cancelled work, and would commit by itself."),
+            "On R2DBC, a write that is subscribed while a rollback is under way is rejected, unless a new"
+                    + " transaction begins before it.",
+            "That write belongs to cancelled work, and would commit on its own."),
     EARLIER_TRANSACTION(
             Effect.REFUSED,
-            "On JDBC, a statement is refused in a transaction that began before the lock. That transaction can still"
-                    + " roll back, and its commit is checked.",
+            "On JDBC, a statement is rejected in a transaction that began before the lock. That transaction can"
+                    + " still roll back, and its commit is checked.",
             "The transaction may have read data from before the lock, and the advance needs a commit of its own."),
     WHOLE_BATCH(
             Effect.FAILS_WHOLE,
-            "On MySQL and MariaDB, a batch of plain writes keeps its row locks up to its end, also in"
-                    + " auto-commit. On R2DBC, this applies only to statements that travel in one text. If"
-                    + " that causes a deadlock, the call fails, stores no row and reports no count.",
+            "On MySQL and MariaDB, a batch of plain writes keeps its row locks until it ends, even in auto-commit."
+                    + " On R2DBC, this applies only to statements that travel in one SQL string. If that causes a"
+                    + " deadlock, the call fails, stores no row and reports no count.",
             "The statements share one transaction, so that one check covers them all."),
     BEHIND_A_DEADLOCK(
             Effect.ROLLED_BACK,
-            "On R2DBC with MySQL and MariaDB, a deadlock can end your transaction while further statements of"
-                    + " it are on their way. The bare driver stores each of them at once. The guard stores them when you"
-                    + " go on with a statement, a begin or a commit, and undoes them if you roll back or close.",
+            "On R2DBC with MySQL and MariaDB, a deadlock can end your transaction while more of its statements are"
+                    + " in flight. The plain driver stores each of them at once. The guard stores them when you"
+                    + " continue with a statement, a begin or a commit, and undoes them if you roll back or close.",
             "The guard can commit only after a check, and your code has sent them as part of the transaction"
                     + " that has failed."),
     HIDDEN_PROCEDURE(
             Effect.WARNED,
-            "On MySQL and MariaDB, a procedure or script in auto-commit runs inside a transaction of the guard in a"
-                    + " cluster, behind a proxy, with a driver that can change its session, with the triggers of an"
-                    + " older release, and directly after a `SET TRANSACTION`. The guard warns of that. A rollback or"
-                    + " failure in it can then undo writes that auto-commit would keep, its `SET TRANSACTION` fails,"
-                    + " and a failed batch reports an unknown outcome in place of counts.",
+            "On MySQL and MariaDB, a procedure or script in auto-commit runs inside one of the guard's transactions"
+                    + " in a cluster, behind a proxy, with a driver that can change its session, with the triggers of"
+                    + " an older release, and directly after a `SET TRANSACTION`. The guard logs a warning. A"
+                    + " rollback or failure in it can then undo writes that auto-commit would keep, its `SET"
+                    + " TRANSACTION` fails, and a failed batch reports an unknown outcome in place of counts.",
             "A named lock cannot keep the next holder out there, so the check needs a transaction."),
     KEPT_OPEN(
             Effect.WARNED,
-            "On MySQL and MariaDB, a procedure or script can end a transaction that you have begun in auto-commit. If"
-                    + " it also begins and ends one of its own, its statements after that wait for your commit, and"
-                    + " the guard warns of that.",
+            "On MySQL and MariaDB, a procedure or script can end a transaction that you have begun in auto-commit."
+                    + " If it also begins and ends one of its own, its statements after that wait for your commit,"
+                    + " and the guard logs a warning.",
             "The guard cannot tell them from a transaction that the procedure has left open."),
     COMMITTING_PROCEDURE(
             Effect.REFUSED,
-            "A procedure that commits is refused where its session cannot enter the resource, as behind a pooler.",
+            "A procedure that commits is rejected where its session cannot enter the resource, as behind a pooler.",
             "Its later transactions would run without a check."),
     OPEN_AT_CLOSE(
             Effect.ROLLED_BACK,
@@ -88,7 +88,7 @@ enum Accepted {
     EAGER_RESULTS(
             Effect.OTHER_ANSWER,
             "On R2DBC, a write in auto-commit runs even if you never read its result, where r2dbc-postgresql would"
-                    + " not send a bound one. The results of one text appear together, so a cancel at the first"
+                    + " not send a bound one. The results of one SQL string appear together, so a cancel at the first"
                     + " result stops none of its statements.",
             "The guard reads the results before its commit, and emits them after it."),
     UNSTORED_COUNT(
@@ -103,50 +103,51 @@ enum Accepted {
             "A replica may lack the previous holder's last write."),
     CAST(
             Effect.OTHER_ANSWER,
-            "A cast of a connection, statement or result to a class of the driver throws `ClassCastException`. On JDBC,"
-                    + " so does a cast to one of the driver's interfaces. Call `unwrap` there, as behind a pool. On"
+            "A cast of a connection, statement or result to a driver class throws `ClassCastException`. On JDBC, so"
+                    + " does a cast to one of the driver's interfaces. Call `unwrap` there, as behind a pool. On"
                     + " R2DBC, cast to the driver's interface.",
             "The guard must see each call that can send, so it hands out proxies, which cannot extend a class."),
     DIAGNOSTICS(
             Effect.OTHER_ANSWER,
             "On MySQL and MariaDB, `SHOW WARNINGS` is empty after a write in auto-commit. `ROW_COUNT()` and"
-                    + " `FOUND_ROWS()` can be refused there. The same holds for the first statement after a deadlock.",
+                    + " `FOUND_ROWS()` can be rejected there. The same holds for the first statement after a"
+                    + " deadlock.",
             "The check before the commit replaces them. The statement's own count and `getWarnings()` remain."),
     AUTO_COMMIT_AFTER_BEGIN(
             Effect.OTHER_MODE,
-            "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream, and a"
-                    + " savepoint begins a transaction. In that state, your `commit()`, `rollback()` or"
-                    + " `setAutoCommit(true)` reaches the server, where the bare driver would ignore the call or"
-                    + " throw. Connector/J with `useLocalTransactionState` also sends these calls after an error,"
-                    + " and MariaDB's driver behind an open cursor."
-                    + " This matters only if your code relies on such a call having no effect.",
+            "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream, and a savepoint"
+                    + " begins a transaction. In that state, your `commit()`, `rollback()` or `setAutoCommit(true)`"
+                    + " reaches the server, where the plain driver would ignore the call or throw. Connector/J with"
+                    + " `useLocalTransactionState` also sends these calls after an error, and MariaDB's driver behind"
+                    + " an open cursor. This matters only if your code relies on such a call having no effect.",
             "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),
     AUTO_COMMIT_AS_TEXT(
             Effect.OTHER_MODE,
             "On MySQL and MariaDB, `SET autocommit` also changes the driver's own mode. If a procedure turns"
                     + " auto-commit off, the session returns to auto-commit as soon as no transaction is open. Later"
-                    + " statements are then stored, where the bare session would wait for a commit.",
-            "The guard must know whether the next statement commits by itself."),
+                    + " statements are then stored, where the plain session would wait for a commit.",
+            "The guard must know whether the next statement commits on its own."),
     EARLY_BEGIN(
             Effect.OTHER_MODE,
             "Without auto-commit, a statement begins the transaction even if it fails before it reaches a table. On"
-                    + " MySQL and MariaDB, so does the start of a procedure. The isolation level and the read-only mode"
-                    + " of that transaction are then fixed, and an attempt to change them fails. A statement that the"
-                    + " guard refuses can fix them too.",
+                    + " MySQL and MariaDB, so does the start of a procedure. The isolation level and the read-only"
+                    + " mode of that transaction are then fixed, and an attempt to change them fails. A statement"
+                    + " that the guard rejects can fix them too.",
             "The guard's check needs a transaction."),
     PENDING_MODE(
             Effect.OTHER_MODE,
-            "An isolation level or read-only mode that you set for \"the next transaction\" can be used up"
-                    + " earlier than on the bare driver: by a checked statement that fails, and on MySQL and MariaDB"
-                    + " also by a commit, by a statement that touches no table, or by a text `BEGIN` in the first"
-                    + " transaction of an R2DBC connection that was lent without auto-commit. The setting ends with its"
-                    + " transaction, also where the server or the driver would keep it after `setAutoCommit(true)`."
-                    + " Set it directly before the first statement of the transaction that needs it.",
+            "An isolation level or read-only mode that you set for \"the next transaction\" can be used up earlier"
+                    + " than on the plain driver: by a checked statement that fails, and on MySQL and MariaDB also by"
+                    + " a commit, by a statement that touches no table, or by a `BEGIN` statement in the first"
+                    + " transaction of an R2DBC connection that was handed out without auto-commit. The setting ends"
+                    + " with its transaction, even where the server or the driver would keep it after"
+                    + " `setAutoCommit(true)`. Set it directly before the first statement of the transaction that"
+                    + " needs it.",
             "The guard's check needs a transaction, which uses up an earlier setting."),
     REPORTED_LEVEL(
             Effect.OTHER_MODE,
-            "On R2DBC, `getTransactionIsolationLevel()` can go on reporting the level of a transaction that a text has"
-                    + " ended, or whose commit has failed. The server uses the right level.",
+            "On R2DBC, `getTransactionIsolationLevel()` can keep reporting the level of a transaction that an SQL"
+                    + " statement has ended, or whose commit has failed. The server uses the right level.",
             "Only the driver's own commit or rollback resets that answer, and the driver skips both if no transaction"
                     + " is open.");
 

@@ -10,12 +10,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AcceptedTest {
-    private static final Path PAGE = Path.of("../../docs/fencing-connections.md");
+    private static final Path PAGE = Path.of("../../docs/internals/fenced-connections.md");
 
     @Test
     void theManualPrintsEachDifferenceWithItsReason() throws IOException {
         List<String> table = Files.readAllLines(PAGE).stream()
-                .dropWhile(line -> !line.equals("| difference | reason |"))
+                .dropWhile(line -> !line.equals("| Difference | Reason |"))
                 .skip(2)
                 .takeWhile(line -> line.startsWith("|"))
                 .toList();

@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** An application with ShedLock's JDBC provider, which takes the steps of the page. */
 @Tag("nightly")
 class ShedLockSwitchTest {
-    private static final String PAGE = "docs/shedlock.md";
+    private static final String PAGE = "docs/coming-from.md";
     private static final String[] OWN = {
         "org.springframework.boot:spring-boot-starter-jdbc",
         "org.postgresql:postgresql",

@@ -34,7 +34,7 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The faults that both consumers of docs/inbox.md survive, on a real broker and PostgreSQL. */
+/** The faults that both inbox consumers of docs/one-database.md survive, on a real broker and PostgreSQL. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class InboxContract {
     private final List<RunningConsumer> consumers = new ArrayList<>();

@@ -19,6 +19,36 @@ class MarkdownTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
     private static final Pattern PAGE_IN_CODE = Pattern.compile("docs/[\\w/-]+\\.md(?:#[\\w-]+)?");
 
+    /** The addresses in the messages, HTTP headers and Javadoc of released jars. Never remove one. */
+    private static final List<String> RELEASED_ADDRESSES = List.of(
+            "docs/fence-operations.md",
+            "docs/fencing-mysql.md",
+            "docs/fencing-other-stores.md",
+            "docs/fencing.md",
+            "docs/idempotency-vertx.md",
+            "docs/idempotency.md#responses",
+            "docs/quarkus.md",
+            "docs/rlock.md",
+            "docs/spec.md",
+            "docs/stores/README.md",
+            "docs/stores/etcd.md",
+            "docs/stores/jdbc.md",
+            "docs/stores/kubernetes.md",
+            "docs/stores/mysql.md",
+            "docs/stores/others.md",
+            "docs/stores/postgresql.md",
+            "docs/stores/records.md",
+            "docs/stores/records.md#expired-locks",
+            "docs/stores/redis.md",
+            "docs/stores/zookeeper.md",
+            "docs/upgrading.md",
+            "docs/vertx.md");
+
+    @Test
+    void releasedAddressesResolve() {
+        assertThat(RELEASED_ADDRESSES).allMatch(address -> resolves(Pages.ROOT.resolve("README.md"), address));
+    }
+
     @Test
     void linksResolve() throws IOException {
         assertThat(files(".md"))
@@ -29,7 +59,8 @@ class MarkdownTest {
 
     @Test
     void deadLinksAreFound() {
-        String text = "[a](#requirements) [b](#none) [c](docs/none.md) [d](docs/locks.md#errors) [e](docs/locks.md#no)";
+        String text =
+                "[a](#reactive-lock) [b](#none) [c](docs/none.md) [d](docs/locks.md#errors) [e](docs/locks.md#no)";
 
         assertThat(deadLinks(Pages.ROOT.resolve("README.md"), text))
                 .containsExactly("#none", "docs/none.md", "docs/locks.md#no");

@@ -24,7 +24,8 @@ class QuarkusPageTest {
     @Test
     @DisplayName("shows the code, the settings and the dependencies of the application that is tested")
     void showsTheApplication() throws IOException {
-        List<Snippet> snippets = Pages.ofMarkdown(PAGE, Files.readAllLines(Pages.ROOT.resolve(PAGE)));
+        List<String> lines = Files.readAllLines(Pages.ROOT.resolve(PAGE));
+        List<Snippet> snippets = Pages.ofMarkdown(PAGE, lines.subList(0, lines.indexOf("## Mutiny without Quarkus")));
         String files = files();
         String pom = bare(Files.readString(APPLICATION.resolve("pom.xml")));
 

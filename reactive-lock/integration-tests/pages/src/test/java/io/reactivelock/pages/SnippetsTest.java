@@ -43,7 +43,7 @@ class SnippetsTest {
         assertThat(byLanguage.keySet()).isSubsetOf(LANGUAGES);
         assertThat(of("java"))
                 .extracting(Snippet::page)
-                .contains("README.md", "docs/mutiny.md", "docs/quarkus.md", "docs/vertx.md");
+                .contains("README.md", "docs/spring.md", "docs/quarkus.md", "docs/vertx.md");
         assertThat(of("java")).hasSizeGreaterThan(45);
         assertThat(byLanguage.keySet()).contains("kotlin", "sql", "xml", "sh");
     }

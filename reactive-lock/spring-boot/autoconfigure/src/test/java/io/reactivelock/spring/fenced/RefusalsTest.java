@@ -136,7 +136,7 @@ class RefusalsTest {
                 .isExactlyInstanceOf(DuplicateKeyException.class);
     }
 
-    /** The example of docs/spring-r2dbc.md. */
+    /** The example of docs/internals/spring.md. */
     @Test
     void aCheckJoinsTheTransactionThatSpringManages() {
         String sku = shop.stocked(5);
@@ -165,7 +165,7 @@ class RefusalsTest {
         }
     }
 
-    /** The leak that docs/spring-r2dbc.md warns of. */
+    /** The leak that docs/internals/spring.md warns of. */
     @Test
     void aConnectionTakenByHandIsNotReturnedToThePool() {
         String sku = shop.stocked(5);
