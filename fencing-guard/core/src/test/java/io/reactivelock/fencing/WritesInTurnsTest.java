@@ -125,15 +125,30 @@ class WritesInTurnsTest {
     }
 
     @Test
-    void aCancelledTurnBeginsNoWrite() {
+    void aCancelledCallWritesOnlyUntilTheNextOneStarts() {
         AtomicReference<FencingToken> token = new AtomicReference<>(outer.token());
         start(locks.withLock(ITEM, lease -> Mono.never().doFirst(() -> token.set(lease.token())))
                         .contextWrite(outer::putInto))
                 .cancel(true);
 
-        assertThatThrownBy(start(guard.write(Objects.requireNonNull(token.get()), Mono.empty()))::join)
+        Mono<Void> cleanup = guard.write(Objects.requireNonNull(token.get()), Mono.empty());
+        assertThat(start(cleanup)).isCompleted();
+
+        now(enter());
+
+        assertThatThrownBy(start(cleanup)::join)
                 .hasCauseInstanceOf(StaleTokenException.class)
-                .hasMessageContaining("was cancelled or lost");
+                .hasMessageContaining("a later one has started");
+    }
+
+    @Test
+    void aCallThatHasLostItsLeaseBeginsNoWrite() {
+        Lease nested = now(enter());
+        now(start(outer.release()));
+
+        assertThatThrownBy(start(guard.write(nested.token(), Mono.empty()))::join)
+                .hasCauseInstanceOf(StaleTokenException.class)
+                .hasMessageContaining("has lost its lease");
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.OwnLockException;
 import io.reactivelock.shared.internal.RefusableLease;
 import io.reactivelock.shared.internal.Texts;
@@ -158,7 +159,8 @@ final class LeaseSearch {
 
     /** An acquire looks only for a lease of its own lock name, so the thread's other leases cost it nothing. */
     private static Context contextWith(Optional<Lease> outer) {
-        return outer.map(lease -> lease.putInto(Context.empty())).orElseGet(Context::empty);
+        return outer.map(lease -> lease.putInto(KnownTurns.inBranch(Context.empty(), Thread.currentThread())))
+                .orElseGet(Context::empty);
     }
 
     private Optional<Lease> receive(Mono<Lease> acquire, @Nullable Duration limit) throws InterruptedException {

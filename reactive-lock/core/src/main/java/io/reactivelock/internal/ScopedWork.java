@@ -59,7 +59,7 @@ final class ScopedWork {
                                     : start(held, body),
                             release,
                             this::releaseAfterFailure,
-                            lease.isReentry() ? this::releaseAfterCancel : release)
+                            release)
                     .contextWrite(context -> enter(context, lease));
         });
     }
@@ -78,7 +78,7 @@ final class ScopedWork {
                                     : start(held, body),
                             release,
                             this::releaseAfterFailure,
-                            lease.isReentry() ? this::releaseAfterCancel : release)
+                            release)
                     .contextWrite(context -> enter(context, lease));
             return lease instanceof NestedLease nested ? ReadAhead.of(nested.turn, stream) : stream;
         });
@@ -123,13 +123,6 @@ final class ScopedWork {
     private Mono<Boolean> releaseAfterFailure(Lease lease, Throwable failure) {
         if (failure instanceof RefusedGrantException && lease instanceof RefusableLease refused) {
             refused.dropMinimumHold();
-        }
-        return release(lease);
-    }
-
-    private Mono<Boolean> releaseAfterCancel(Lease lease) {
-        if (lease instanceof NestedLease nested) {
-            nested.turn.isCancelled = true;
         }
         return release(lease);
     }

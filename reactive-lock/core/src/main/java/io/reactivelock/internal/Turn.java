@@ -4,7 +4,9 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -29,6 +31,9 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     final Turns turns;
     final Thread thread = Thread.currentThread();
     final LossSignal lost = new LossSignal();
+
+    /** The caller's {@linkplain KnownTurns#inBranch branch}, if known. It is weak, because it can refer to the lease. */
+    final WeakReference<@Nullable Object> branch;
 
     // Changed under the monitor of the turns
     final Turns.Level inner = new Turns.Level();
@@ -57,7 +62,6 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     boolean hasMetFence;
 
     // Set once, by the turn's own work
-    volatile boolean isCancelled;
     volatile boolean isKept;
     volatile boolean isLent;
     volatile boolean hasEmitted;
@@ -98,10 +102,16 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
     Turn(Turns turns, MonoAcquire source, Lease outer, CoreSubscriber<? super Lease> actual) {
         this.turns = turns;
         this.source = source;
+        this.branch = new WeakReference<>(KnownTurns.branchOf(actual.currentContext()));
         this.runtime = source.session.runtime;
         this.parent = outer instanceof NestedLease nested ? nested.turn : null;
         this.deadline = runtime.clock.nanos() + source.request.waitTime().toNanos();
         this.caller = new AtomicReference<>(new Caller(actual, outer));
+    }
+
+    boolean sharesBranchWith(@Nullable Turn other) {
+        Object own = branch.get();
+        return own != null && other != null && other.branch.refersTo(own);
     }
 
     boolean isSingleTry() {
@@ -223,7 +233,7 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
 
     @Override
     public void noteCommit() {
-        turns.noteCommit();
+        turns.noteCommit(this);
     }
 
     @Override

@@ -35,8 +35,8 @@ import reactor.util.Loggers;
  * a write of a turn that    is admitted                         and then
  * ------------------------  ----------------------------------  ----------------------------------------------
  * runs                      always                              holds the next turn back until it is settled,
- * was released              until the next turn has started     and fails all later turns if its outcome
- * was cancelled or lost     never                               is unknown
+ * was released or cancelled until the next turn has started     and fails all later turns if its outcome
+ * was lost                  never                               is unknown
  * </pre>
  *
  * <p>The monitor guards the whole tree. Signals run outside it, on a signal thread, because a long queue of synchronous
@@ -53,8 +53,6 @@ final class Turns {
     // Guarded by this
     private final Level top = new Level();
     private final Map<Object, Throwable> unknownOutcomes = new HashMap<>();
-    private long lastCommit;
-    private boolean hasWrites;
     private boolean hasEnded;
     private @Nullable LeaseLoss loss;
 
@@ -67,6 +65,10 @@ final class Turns {
 
         /** The owner of each fence's last checked transaction whose end no guard sees. */
         private final Map<Object, Object> unwatched = new HashMap<>();
+
+        // The events of these turns and of those below them
+        private final LatestEvent commits = new LatestEvent();
+        private final LatestEvent writes = new LatestEvent();
 
         private @Nullable Turn running;
         private @Nullable Turn latest;
@@ -82,6 +84,24 @@ final class Turns {
         /** The open transaction of a thread is a branch that is still at work. */
         private boolean isOnlySettling() {
             return running == null && waiting.isEmpty() && unsettled.size() == 1 && unsettled.containsKey(NO_THREAD);
+        }
+    }
+
+    /** Remembers the latest event, and the latest one of any other branch. Moments are positive and never decrease. */
+    private static final class LatestEvent {
+        private @Nullable Turn source;
+        private long moment;
+        private long momentOfOtherBranch;
+
+        void record(Turn turn, long now) {
+            momentOfOtherBranch = outsideBranchOf(turn);
+            source = turn;
+            moment = now;
+        }
+
+        /** Returns the moment of the latest event that may have been parallel to a turn's caller, or 0. (A20) */
+        long outsideBranchOf(Turn turn) {
+            return turn.sharesBranchWith(source) ? momentOfOtherBranch : moment;
         }
     }
 
@@ -118,6 +138,9 @@ final class Turns {
         } else if (turn.isSingleTry() && !level.servesConsumer && !level.isOnlySettling()) {
             refuse(turn, signals, turn::skip);
         } else {
+            if (turn.sharesBranchWith(running)) {
+                turn.branch.clear(); // overlapping calls are parallel, even within one transaction
+            }
             level.waiting.add(turn); // like an advance, even a single try waits for the writes of an ended turn
         }
     }
@@ -144,8 +167,10 @@ final class Turns {
         if (unknownOutcomes.isEmpty()) {
             level.running = turn;
             level.latest = turn;
-            turn.lastCommitBefore = lastCommit;
-            turn.followsWrite = hasWrites;
+            Turn parent = turn.parent;
+            turn.lastCommitBefore =
+                    Math.max(level.commits.outsideBranchOf(turn), parent == null ? 0 : parent.lastCommitBefore);
+            turn.followsWrite = level.writes.outsideBranchOf(turn) > 0 || (parent != null && parent.followsWrite);
             signals.add(turn::deliver);
             return;
         }
@@ -300,8 +325,8 @@ final class Turns {
 
     synchronized @Nullable String refusal(Turn turn) {
         for (Turn each = turn; each != null; each = each.parent) {
-            if (each.isCancelled || each.loss != null) {
-                return "the re-entry that makes this write was cancelled or lost";
+            if (each.loss != null) {
+                return "the nested call that makes this write has lost its lease";
             }
             if (levelOf(each).latest != each) {
                 return "the re-entry that makes this write has ended, and a later one has started; let a re-entry wait"
@@ -315,10 +340,12 @@ final class Turns {
         if (refusal(turn) != null) {
             return null;
         }
-        hasWrites = true;
         Object owner = Objects.requireNonNullElse(thread, NO_THREAD);
         List<Level> levels = path(turn).stream().map(this::levelOf).toList();
-        levels.forEach(level -> level.unsettled.merge(owner, 1, Integer::sum));
+        for (Level level : levels) {
+            level.unsettled.merge(owner, 1, Integer::sum);
+            level.writes.record(turn, 1); // only the existence of a write matters
+        }
         return () -> settle(levels, owner);
     }
 
@@ -334,8 +361,9 @@ final class Turns {
         run(signals);
     }
 
-    synchronized void noteCommit() {
-        lastCommit = KnownTurns.nextMoment();
+    synchronized void noteCommit(Turn turn) {
+        long now = KnownTurns.nextMoment();
+        path(turn).forEach(each -> levelOf(each).commits.record(turn, now));
     }
 
     synchronized void noteUnknown(Object operation, Throwable outcome) {

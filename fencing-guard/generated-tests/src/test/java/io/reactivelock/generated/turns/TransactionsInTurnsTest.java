@@ -50,6 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /** The rules for transactions in turns that the generated programs cannot judge. (A19, A20) */
 @Tag("nightly")
@@ -129,7 +130,7 @@ class TransactionsInTurnsTest {
             }
         }
 
-        /** Sends some statements in a transaction, lets another turn commit, and then sells in that transaction. */
+        /** Sends some statements in a transaction, lets another thread commit, and then sells in that transaction. */
         private void sellAfterAnotherTurn(int level, String... before) throws SQLException {
             shop.blocking.runWithLock(request, outer -> {
                 try (Connection connection = shop.jdbcGuard.dataSource().getConnection()) {
@@ -138,7 +139,8 @@ class TransactionsInTurnsTest {
                     for (String sql : before) {
                         execute(connection, sql);
                     }
-                    shop.blocking.runWithLock(request, other -> addInAutoCommit());
+                    Runnable sale = () -> shop.blocking.runWithLock(request, other -> addInAutoCommit());
+                    Patience.await("the other branch", CompletableFuture.runAsync(HeldLock.carrying(sale)));
                     shop.blocking.runWithLock(request, own -> execute(connection, add()));
                     connection.commit();
                 }
@@ -257,6 +259,31 @@ class TransactionsInTurnsTest {
         }
 
         @Test
+        void nestedCallsCheckTheTransactionOfAnEnclosingWrite() { // A17
+            Mono<Void> write = shop.guard.write(
+                    connection -> checkAndAdd(shop.guard, connection).then(checkAndAdd(shop.guard, connection)));
+
+            Patience.await("the sales", shop.guard.withLock(shop.locks, request, outer -> write));
+
+            assertThat(shop.database.execute(read())).containsExactly("2");
+        }
+
+        @Test
+        void aCallOutsideThatWriteStillWaitsForItsCommit() { // A17
+            FencingGuard impatient =
+                    R2dbcFencingGuard.create(shop.pool, Patience.OPTIONS.lockTimeout(Duration.ofSeconds(1)));
+            Mono<Void> write =
+                    Mono.deferContextual(outside -> shop.guard.write(connection -> checkAndAdd(shop.guard, connection)
+                            .then(impatient
+                                    .withLock(shop.locks, request, parallel -> Mono.<Void>empty())
+                                    .contextWrite(inside -> Context.of(outside)))));
+
+            assertThatThrownBy(
+                            () -> Patience.await("the sales", shop.guard.withLock(shop.locks, request, outer -> write)))
+                    .hasMessageContaining("check it under the outer lease");
+        }
+
+        @Test
         void oneTransactionSpansTheTurnsOfItsThread() throws SQLException {
             shop.blocking.runWithLock(request, outer -> {
                 try (Connection connection = shop.jdbcGuard.dataSource().getConnection()) {
@@ -351,7 +378,7 @@ class TransactionsInTurnsTest {
 
             Patience.await("the release", hasWritten.future().compose(written -> outer.release()));
 
-            assertThatThrownBy(() -> Patience.await("the write", write)).hasMessageContaining("was cancelled or lost");
+            assertThatThrownBy(() -> Patience.await("the write", write)).hasMessageContaining("has lost its lease");
             assertThat(shop.database.execute(read())).containsExactly("0");
         }
     }

@@ -49,7 +49,7 @@ record CallTurns(List<TurnState> turns, @Nullable String operation) {
         return work.around(turns, use.doOnSuccess(committed -> work.noteCommit()));
     }
 
-    /** Fails a transaction before its commit, if a turn was cancelled or lost during the work. */
+    /** Fails a transaction before its commit, if a turn was lost during the work. */
     <T> Mono<T> unlessEnded(Mono<T> work) {
         return work.doOnSuccess(done -> turns.forEach(TurnWork::requireCurrent));
     }

@@ -125,6 +125,11 @@ public final class GuardTransaction<C> {
         return gate != null;
     }
 
+    boolean isWorkRunning() {
+        Gate ofWork = gate;
+        return ofWork != null && !ofWork.isRevoked();
+    }
+
     /** Lets the work's statements fail before they are sent, if their text shows that they end the transaction. */
     void refuseEndings() {
         refusesEndings = true;

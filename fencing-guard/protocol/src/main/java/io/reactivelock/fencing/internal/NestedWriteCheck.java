@@ -7,6 +7,7 @@ import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * A Reactor Context key that marks the work of a write, which holds the fence of a resource. A nested call for the same
@@ -18,7 +19,16 @@ import reactor.core.publisher.Mono;
 public record NestedWriteCheck(Object database, String resource) {
     /** Adds the mark to the Context of the work. */
     public <C, T> Function<C, Publisher<T>> mark(Function<? super C, ? extends Publisher<? extends T>> work) {
-        return connection -> Flux.<T>from(work.apply(connection)).contextWrite(context -> context.put(this, true));
+        return connection -> mark(work.apply(connection), true);
+    }
+
+    <T> Publisher<T> mark(Publisher<? extends T> work, Object transaction) {
+        return Flux.<T>from(work).contextWrite(context -> context.put(this, transaction));
+    }
+
+    /** Tells whether a Context belongs to a write that still holds the fence. Detached work can outlive its write. */
+    boolean isInsideOpenWrite(ContextView context) {
+        return context.getOrDefault(this, null) instanceof GuardTransaction<?> write && write.isWorkRunning();
     }
 
     /** Rejects the call if its Context has the mark. */

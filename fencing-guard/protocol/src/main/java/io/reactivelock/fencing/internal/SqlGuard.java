@@ -118,13 +118,22 @@ public final class SqlGuard<C> {
         Fences.Call<Void> call = fences.advance(resource, token);
         Mono<Void> sent = advanced(outside(resource, token, call.what(), call.result()), resource, token);
         TurnState turn = KnownTurns.of(token);
-        Mono<Void> advance = turn == null
-                ? sent
-                : sent.doOnSuccess(done -> turn.noteAdvance(database))
-                        .onErrorMap(FencingGuardException.class, e -> awaitsAdvance(token) ? behindCheck(e) : e);
+        Mono<Void> advance = turn == null ? sent : nestedAdvance(turn, resource, sent);
         return isRecorded()
                 ? keptWithLeases(List.of(token), advance.doOnSuccess(done -> fenced(resource, token)))
                 : advance;
+    }
+
+    /**
+     * A nested call advances again to wait for transactions that earlier calls have checked. Inside a write, no other
+     * such transaction can be open, because that write holds the fence. (A17)
+     */
+    private Mono<Void> nestedAdvance(TurnState turn, String resource, Mono<Void> advance) {
+        return Mono.deferContextual(context -> turn.awaitsAdvance()
+                        && new NestedWriteCheck(database, resource).isInsideOpenWrite(context)
+                ? Mono.empty()
+                : advance.doOnSuccess(done -> turn.noteAdvance(database))
+                        .onErrorMap(FencingGuardException.class, e -> turn.awaitsAdvance() ? behindCheck(e) : e));
     }
 
     /** No retry helps if the transaction that the advance waits for is the caller's own. */
@@ -260,11 +269,11 @@ public final class SqlGuard<C> {
             FencingToken token,
             @Nullable String operation,
             Function<? super C, ? extends Publisher<? extends T>> work) {
-        Function<C, Publisher<T>> marked = new NestedWriteCheck(database, resource).mark(work);
+        NestedWriteCheck nested = new NestedWriteCheck(database, resource);
         Mono<T> write = Mono.deferContextual(context -> {
             Mono<T> run = runner.run(inChain(form, resource, token, context), transaction -> {
                 transaction.holds(token);
-                return transaction.lend(marked);
+                return transaction.lend(connection -> nested.<T>mark(work.apply(connection), transaction));
             });
             return CallTurns.mark(run, token, operation, context);
         });

@@ -115,7 +115,7 @@ final class TransactionTurns {
         snapshot = Math.min(snapshot, moment);
     }
 
-    /** Tells whether a statement of some turns may read from a snapshot that lacks the commit of an earlier turn. */
+    /** Tells whether a statement of some turns may read from a snapshot that lacks the commit of another branch. */
     boolean mayBeBehind(List<TurnState> turns, UserStatement statement) {
         return !turns.isEmpty()
                 && !readsLatest

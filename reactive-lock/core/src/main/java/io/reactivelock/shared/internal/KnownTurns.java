@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
@@ -16,6 +17,7 @@ import reactor.util.context.ContextView;
  */
 public final class KnownTurns {
     private static final AtomicLong COMMITS = new AtomicLong();
+    private static final Object BRANCH = new Object();
 
     private KnownTurns() {}
 
@@ -60,6 +62,18 @@ public final class KnownTurns {
             around.add(own);
         }
         return around;
+    }
+
+    /**
+     * Names the branch that makes a nested call: a thread of blocking code, or the context of a framework's transaction.
+     * The calls of one branch are sequential unless they overlap. A call without a branch may be parallel to any other.
+     */
+    public static Context inBranch(Context context, Object branch) {
+        return context.put(BRANCH, branch);
+    }
+
+    public static @Nullable Object branchOf(ContextView context) {
+        return context.getOrDefault(BRANCH, null);
     }
 
     /** Returns the present moment in the order of the commits of all turns. */

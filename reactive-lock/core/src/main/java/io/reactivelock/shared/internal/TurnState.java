@@ -31,10 +31,10 @@ public interface TurnState {
     /** Notes a commit, before the end of its {@link #hold}. */
     void noteCommit();
 
-    /** Tells whether an earlier turn has had a {@link #hold}, and so may have committed where no guard sees it. */
+    /** Tells whether another branch has had a {@link #hold}, and so may have committed where no guard sees it. */
     boolean followsWrite();
 
-    /** Tells whether an earlier turn has committed after a {@link KnownTurns#moment}. */
+    /** Tells whether another branch has committed between a {@link KnownTurns#moment} and the start of this turn. */
     boolean followsCommitAfter(long moment);
 
     /** Fails all later turns, until an operation with an equal id has a known outcome. */

@@ -4,6 +4,7 @@ import io.reactivelock.DelegatingLockClient;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.KnownTurns;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -14,6 +15,7 @@ import org.springframework.transaction.reactive.TransactionSynchronization;
 import org.springframework.transaction.reactive.TransactionSynchronizationManager;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
@@ -25,6 +27,16 @@ import reactor.util.context.ContextView;
 final class OutsideTransactionLockClient extends DelegatingLockClient {
     OutsideTransactionLockClient(LockClient locks) {
         super(locks);
+    }
+
+    @Override
+    public Mono<Lease> acquire(LockRequest request) {
+        return locks().acquire(request).contextWrite(OutsideTransactionLockClient::withBranch);
+    }
+
+    @Override
+    public Mono<Lease> tryAcquire(LockRequest request) {
+        return locks().tryAcquire(request).contextWrite(OutsideTransactionLockClient::withBranch);
     }
 
     @Override
@@ -51,16 +63,24 @@ final class OutsideTransactionLockClient extends DelegatingLockClient {
 
     private <T> Mono<T> one(LockRequest request, boolean isSingleTry, Mono<T> call) {
         return Mono.deferContextual(context -> {
-            Mono<Lease> turn = turn(context, request, isSingleTry);
-            return turn == null ? call : turn.flatMap(kept -> call.contextWrite(kept::putInto));
-        });
+                    Mono<Lease> turn = turn(context, request, isSingleTry);
+                    return turn == null ? call : turn.flatMap(kept -> call.contextWrite(kept::putInto));
+                })
+                .contextWrite(OutsideTransactionLockClient::withBranch);
     }
 
     private <T> Flux<T> many(LockRequest request, boolean isSingleTry, Flux<T> call) {
         return Flux.deferContextual(context -> {
-            Mono<Lease> turn = turn(context, request, isSingleTry);
-            return turn == null ? call : turn.flatMapMany(kept -> call.contextWrite(kept::putInto));
-        });
+                    Mono<Lease> turn = turn(context, request, isSingleTry);
+                    return turn == null ? call : turn.flatMapMany(kept -> call.contextWrite(kept::putInto));
+                })
+                .contextWrite(OutsideTransactionLockClient::withBranch);
+    }
+
+    /** A transaction shares its context with those that it suspends, as blocking transactions share their thread. */
+    private static Context withBranch(Context context) {
+        TransactionContext transaction = ChainTransactions.current(context);
+        return transaction == null ? context : KnownTurns.inBranch(context, transaction);
     }
 
     /** Returns the turn that a re-entry must use, or a refusal, or null if no transaction concerns the call. */
