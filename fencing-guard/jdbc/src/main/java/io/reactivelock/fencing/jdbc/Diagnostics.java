@@ -27,7 +27,8 @@ final class Diagnostics {
     static Diagnostics of(Connection connection, Statement statement) throws SQLException {
         SQLWarning ofConnection = connection.getWarnings();
         SQLWarning warnings = ofConnection != null ? ofConnection : statement.getWarnings();
-        return new Diagnostics(statement.getLargeUpdateCount(), ofConnection != null, warnings);
+        // Druid and P6Spy do not implement getLargeUpdateCount.
+        return new Diagnostics(statement.getUpdateCount(), ofConnection != null, warnings);
     }
 
     long rows() {

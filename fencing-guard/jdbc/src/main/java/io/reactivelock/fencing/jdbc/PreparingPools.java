@@ -6,17 +6,11 @@ import java.sql.SQLException;
 /**
  * The pools that ask for the catalog or the schema when they prepare a statement, as the key of their cache. PostgreSQL's
  * driver answers a session's first such question with a query. Without auto-commit, that query would begin the
- * transaction ahead of the advance, which needs a commit of its own.
+ * transaction ahead of the advance, which needs a commit of its own. A wrapper can hide the pool, so each connection
+ * gets the chance to ask first.
  */
 final class PreparingPools {
     private PreparingPools() {}
-
-    static boolean haveLent(Connection handle) {
-        String type = handle.getClass().getName();
-        return type.startsWith("com.alibaba.druid.")
-                || type.startsWith("org.apache.commons.dbcp2.")
-                || type.startsWith("org.apache.tomcat.dbcp.dbcp2.");
-    }
 
     /**
      * Lets the pool ask in auto-commit. Nothing is sent if it has its answers already.

@@ -177,6 +177,10 @@ class BareDriverTest {
                     "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()",
                     statement -> statement.execute("SELECT pg_advisory_lock(pg_backend_pid())"),
                     statement -> statement.execute("SELECT pg_advisory_unlock(pg_backend_pid())"));
+            assertSparesTheNextBorrower(
+                    "SELECT count(to_regclass('pg_temp.basket'))",
+                    statement -> statement.execute("CREATE TEMPORARY TABLE basket (id int)"),
+                    statement -> statement.execute("DROP TABLE basket"));
         }
 
         private void assertSparesTheNextBorrower(String question, Use change, Use cleanup) throws SQLException {

@@ -134,4 +134,12 @@ class PoolKindsTest {
             return PoolOfOne.unknown(connections);
         }
     }
+
+    @Nested
+    class Druid extends AnyPoolContract {
+        @Override
+        PoolOfOne open(DriverManagerDataSource connections) {
+            return PoolOfOne.druid(connections);
+        }
+    }
 }

@@ -1,10 +1,13 @@
 package io.reactivelock.fencing.jdbc;
 
+import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.fencing.r2dbc.Database;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import javax.sql.DataSource;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 
@@ -12,6 +15,17 @@ import org.springframework.jdbc.datasource.TransactionAwareDataSourceProxy;
 record PoolOfOne(DataSource source, AutoCloseable owner) implements AutoCloseable {
     static PoolOfOne hikari(DataSource connections) {
         HikariDataSource pool = Driver.pool(connections, 1, true);
+        return new PoolOfOne(pool, pool);
+    }
+
+    static PoolOfOne druid(DriverManagerDataSource connections) {
+        DruidDataSource pool = new DruidDataSource();
+        pool.setUrl(connections.getUrl());
+        pool.setUsername(connections.getUsername());
+        pool.setPassword(connections.getPassword());
+        pool.setMaxActive(1);
+        pool.setMaxWait(Database.PATIENCE.toMillis());
+        pool.setTestWhileIdle(false);
         return new PoolOfOne(pool, pool);
     }
 

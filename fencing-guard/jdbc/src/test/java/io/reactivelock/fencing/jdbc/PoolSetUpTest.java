@@ -72,8 +72,15 @@ class PoolSetUpTest {
     void commitsNoTransactionThatHasWritten() {
         pool.setConnectionInitSql(insert);
 
-        assertThatThrownBy(this::writeUnderLock).hasMessageContaining("the transaction began before the lock");
+        TestLogger log = new TestLogger();
+        Loggers.useCustomLoggers(name -> log);
+        try {
+            assertThatThrownBy(this::writeUnderLock).hasMessageContaining("the transaction began before the lock");
+        } finally {
+            Loggers.resetLoggerFactory();
+        }
 
+        assertThat(log.getErrContent()).containsOnlyOnce("init SQL has written without a commit");
         assertThat(rows()).isZero();
     }
 

@@ -60,7 +60,11 @@ public final class JdbcConnections {
         int ownLimit = lent.getNetworkTimeout();
         lent.setNetworkTimeout(Runnable::run, SET_UP_MILLIS);
         try {
-            if (!hasWritten(lent)) {
+            if (hasWritten(lent)) {
+                HiddenPart.logOnce(
+                        "The pool's init SQL has written without a commit, so a rollback undoes that write and"
+                                + " the pool's session settings. " + OWN_TRANSACTION);
+            } else {
                 lent.commit();
             }
         } catch (SQLException e) {
