@@ -16,22 +16,13 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.util.ClassUtils;
-import org.springframework.util.ReflectionUtils;
 
 /**
  * Decides for each locked method whether a pool can see its lease. It reads only bean definitions, and asks no
  * database. A method that passes is watched, because its writes can still take a way that no definition shows.
  *
- * <pre>
- * the method                                      fenced = TRUE    by default
- * ----------------------------------------------  ---------------  -------------
- * has the guard of another store                  is left alone    is left alone
- * has pools, but none that can see its lease      stops the start  warns
- * the same, but its bean can hand the lease over  warns            warns
- * any other                                       is watched       is watched
- * </pre>
- *
- * <p>A {@link LeaderOnly} method is judged as a locked method is by default.
+ * <p>A method whose lease no pool can see causes only a warning, even with {@code fenced = TRUE}, because it may pass
+ * that lease to a guard itself. A method with the guard of another store is ignored.
  */
 final class FenceCoverage {
     private final ConfigurableListableBeanFactory beans;
@@ -43,11 +34,7 @@ final class FenceCoverage {
         this.beans = beans;
     }
 
-    /**
-     * Judges a method at the start, or at once if the start is over.
-     *
-     * @throws InvalidLockedException if the method demands a fence that it cannot have
-     */
+    /** Judges a method at startup, or at once if startup is over. */
     MethodFence of(Method method, Class<?> targetClass, List<MergedAnnotation<Locked>> annotations) {
         return judged(method, targetClass, (verdict, fence) -> verdict.ofLocked(annotations, fence));
     }
@@ -87,26 +74,20 @@ final class FenceCoverage {
         private static final String OF_JDBC = "fencedDataSources";
         private static final String OF_R2DBC = "fencedConnectionFactories";
         private static final String R2DBC_GUARD = "io.reactivelock.fencing.r2dbc.R2dbcFencingGuard";
-        private static final String BLOCKING_CLIENT = "io.reactivelock.blocking.BlockingLockClient";
 
         /**
          * One lease of a method that should be fenced.
          *
          * @param guard null if the starter decides later whether there is one
-         * @param strict the annotation, if it has {@code fenced = TRUE}
          */
-        private record Demand(
-                @Nullable FencingGuard guard,
-                boolean namesGuard,
-                @Nullable MergedAnnotation<Locked> strict) {}
+        private record Demand(@Nullable FencingGuard guard, boolean namesGuard) {}
 
         void ofLocked(List<MergedAnnotation<Locked>> annotations, MethodFence fence) {
             List<Demand> demands = annotations.stream()
                     .filter(each -> fencing(each) != Locked.Fencing.FALSE)
                     .map(each -> new Demand(
                             GuardedScope.chosen(each, beans).orElse(null),
-                            !each.getString("guard").isEmpty(),
-                            fencing(each) == Locked.Fencing.TRUE ? each : null))
+                            !each.getString("guard").isEmpty()))
                     .toList();
             apply(demands, annotations.size(), "set fenced = FALSE", fence);
         }
@@ -116,9 +97,9 @@ final class FenceCoverage {
             List<Demand> ofGuards = beans.containsBean(GuardedScope.IF_USED)
                     ? List.of()
                     : beans.getBeanProvider(FencingGuard.class).stream()
-                            .map(guard -> new Demand(guard, false, null))
+                            .map(guard -> new Demand(guard, false))
                             .toList();
-            List<Demand> demands = ofGuards.isEmpty() ? List.of(new Demand(null, false, null)) : ofGuards;
+            List<Demand> demands = ofGuards.isEmpty() ? List.of(new Demand(null, false)) : ofGuards;
             apply(demands, demands.size(), "it needs no fence", fence);
         }
 
@@ -138,16 +119,13 @@ final class FenceCoverage {
             boolean isWatched = fenced.size() == leases;
             for (Demand demand : fenced) {
                 String reason = obstacle(demand).orElse(null);
-                if (reason != null && demand.strict() != null && !canHandOver()) {
-                    throw InvalidLockedException.of(
-                            demand.strict(),
-                            method,
-                            "it has fenced = TRUE, but " + reason,
-                            "Apply that remedy. If your code passes the token to a guard itself, remove fenced = TRUE,"
-                                    + " or inject that guard into the method's bean.");
-                }
                 if (reason != null) {
-                    pools.methods().report(name, reason + ". If it writes nothing, " + ifHarmless);
+                    pools.methods()
+                            .report(
+                                    name,
+                                    reason
+                                            + ". Ignore this if it passes its lease to a guard itself. If it writes nothing, "
+                                            + ifHarmless);
                     isWatched = false;
                 }
             }
@@ -199,14 +177,6 @@ final class FenceCoverage {
                             && !found.names().isEmpty()
                     ? Optional.of(found)
                     : Optional.empty();
-        }
-
-        /** Tells whether the bean has the means to present its token without the help of a pool. */
-        private boolean canHandOver() {
-            List<Class<?>> fields = new ArrayList<>();
-            ReflectionUtils.doWithFields(targetClass, field -> fields.add(field.getType()));
-            return fields.stream()
-                    .anyMatch(type -> FencingGuard.class.isAssignableFrom(type) || isA(type, BLOCKING_CLIENT));
         }
 
         private boolean isA(Class<?> type, String optional) {

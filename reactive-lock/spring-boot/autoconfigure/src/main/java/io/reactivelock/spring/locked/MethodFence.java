@@ -32,7 +32,7 @@ final class MethodFence {
         }
         List<BoundLease> leases = ThreadLeases.all();
         BoundLease innermost = leases.get(leases.size() - 1);
-        try (Run run = active.begin(innermost.lease().token())) {
+        try (Run run = active.begin(innermost.lease())) {
             Optional<Object> result = method.run();
             run.succeeded(innermost.isSafelyDone());
             return result;
@@ -44,7 +44,7 @@ final class MethodFence {
         return active == null
                 ? result
                 : Mono.deferContextual(context -> Mono.using(
-                        () -> active.begin(Lease.current(context).orElseThrow().token()),
+                        () -> active.begin(Lease.current(context).orElseThrow()),
                         run -> result.doOnSuccess(value -> run.succeeded(false))));
     }
 
@@ -53,7 +53,7 @@ final class MethodFence {
         return active == null
                 ? result
                 : Flux.deferContextual(context -> Flux.using(
-                        () -> active.begin(Lease.current(context).orElseThrow().token()),
+                        () -> active.begin(Lease.current(context).orElseThrow()),
                         run -> result.doOnComplete(() -> run.succeeded(false))));
     }
 }

@@ -212,4 +212,16 @@ class JpaOnPostgresTest extends JpaContract {
             assertThat(output).contains("Not fenced: [dataSource], because the guard needs PostgreSQL");
         }
     }
+
+    @Test
+    void warnsOfEntitiesInTheSecondLevelCache(CapturedOutput output) {
+        assertThat(output).as("the log of the application without a cache").doesNotContain("second-level cache holds");
+
+        application(newDatabase())
+                .run("--reactive-lock.initialize-schema=always", "--cache=ALL")
+                .close();
+
+        assertThat(output)
+                .containsOnlyOnce("second-level cache holds the entities [" + JpaShop.Stock.class.getName() + "]");
+    }
 }

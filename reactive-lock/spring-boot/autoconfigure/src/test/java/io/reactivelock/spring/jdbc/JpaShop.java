@@ -43,12 +43,16 @@ class JpaShop {
     }
 
     @Bean
-    LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource pool) {
+    LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource pool, Environment environment) {
         LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
         factory.setDataSource(pool);
         factory.setManagedTypes(PersistenceManagedTypes.of(Stock.class.getName()));
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
-        factory.setJpaPropertyMap(Map.of("hibernate.hbm2ddl.auto", "update"));
+        factory.setJpaPropertyMap(Map.of(
+                "hibernate.hbm2ddl.auto",
+                "update",
+                "jakarta.persistence.sharedCache.mode",
+                environment.getProperty("cache", "NONE")));
         return factory;
     }
 

@@ -1,8 +1,10 @@
 package io.reactivelock.spring.shapes;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.StaleTokenException;
@@ -16,8 +18,11 @@ import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -103,21 +108,47 @@ class ForeignSourcesTest {
         assertThat(Applications.pools(shop.context())).containsEntry("second", PoolState.REJECTS_SQL);
     }
 
-    @Test
-    void locksBehindAnSqlFirewallStopTheStart() {
-        DataSource walled = before(main.driver(), sql -> {
-            throw unchecked(new SQLException("sql injection violation, variable in condition not allow"));
-        });
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void locksBehindAnSqlFirewallStopTheStart(boolean isMySql) throws SQLException {
+        try (DruidDataSource walled = druid(isMySql ? Site.sharedOnMySql("main") : main)) {
+            walled.setFilters("wall");
 
-        assertThatThrownBy(() -> shop.start(walled, "reactive-lock.initialize-schema=never"))
-                .hasMessageContainingAll("cannot carry the SQL of the locks", "wall filter")
-                .hasMessageNotContaining("network");
+            assertThatThrownBy(() -> shop.start(walled, "reactive-lock.initialize-schema=never"))
+                    .hasMessageContainingAll("cannot carry the SQL of the locks", "wall filter")
+                    .hasMessageNotContaining("network");
+        }
     }
 
-    /** The listener of the proxy declares no exception, but the statement that calls it does. */
-    @SuppressWarnings("unchecked")
-    private static <E extends Exception> RuntimeException unchecked(Exception failure) throws E {
-        throw (E) failure;
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void handsOutDruidsOwnConnectionsOnlyOutsideALock(CapturedOutput output) throws SQLException {
+        shop.start(druid(main), "reactive-lock.store=memory");
+        DruidDataSource pool = (DruidDataSource) shop.context().getBean(DataSource.class);
+
+        pool.getConnection().close();
+        shop.sales().locked(sku, () -> {
+            assertThatThrownBy(pool::getConnection)
+                    .isInstanceOf(SQLException.class)
+                    .hasMessageContaining("a variable of type DataSource");
+            assertThatNoException()
+                    .isThrownBy(
+                            () -> pool.getConnection(Site.PATIENCE.toMillis()).close());
+        });
+
+        assertThat(output).containsOnlyOnce("borrows a DruidPooledConnection from the pool 'dataSource'");
+        assertThat(pool.getActiveCount()).isZero();
+        shop.sales().locked(sku, shop.sale("strict", sku));
+        assertThatThrownBy(() -> shop.sales().locked(sku, shop.staleSale(main, sku)))
+                .isInstanceOf(StaleTokenException.class);
+    }
+
+    private static DruidDataSource druid(Site site) {
+        DruidDataSource pool = new DruidDataSource();
+        pool.setUrl(site.jdbcUrl());
+        pool.setUsername(site.user());
+        pool.setPassword(site.password());
+        return pool;
     }
 
     private static DataSource before(DataSource pool, Consumer<String> parser) {

@@ -9,7 +9,6 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Lease;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
-import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
@@ -69,14 +68,6 @@ class UnfencedMethodsTest {
         @Locked(name = "item", fenced = Fencing.TRUE)
         public Mono<Void> sell() {
             return Mono.empty();
-        }
-    }
-
-    static class HandingOver extends DemandingReactive {
-        final JdbcFencingGuard guard;
-
-        HandingOver(JdbcFencingGuard guard) {
-            this.guard = guard;
         }
     }
 
@@ -169,24 +160,27 @@ class UnfencedMethodsTest {
     }
 
     @Test
-    void aLazyReactiveMethodThatDemandsAFenceOnJdbcStopsTheStart() {
-        assertThatThrownBy(() -> shop.start(onJdbc(DemandingReactive.class), LAZY))
-                .hasMessageContainingAll("DemandingReactive.sell", "no JDBC pool can see it", "a blocking method");
+    void warnsOfALazyReactiveMethodThatDemandsAFenceOnJdbc(CapturedOutput output) {
+        shop.start(onJdbc(DemandingReactive.class), LAZY);
+
+        assertThat(output)
+                .contains("DemandingReactive.sell is not fenced", "no JDBC pool can see it", "a blocking method");
     }
 
     @Test
     @Tag("nightly")
-    void aBlockingMethodThatDemandsAFenceOnR2dbcStopsTheStart() {
-        assertThatThrownBy(() -> Applications.start(onR2dbc(Demanding.class)).close())
-                .hasMessageContainingAll("Demanding.sell", "no R2DBC pool can see it");
+    void warnsOfABlockingMethodThatDemandsAFenceOnR2dbc(CapturedOutput output) {
+        Applications.start(onR2dbc(Demanding.class)).close();
+
+        assertThat(output).contains("Demanding.sell is not fenced", "no R2DBC pool can see it");
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("nightly")
     void warnsOnceOfAMethodThatMayBeCorrect(boolean isLazy, CapturedOutput output) {
-        shop.start(onJdbc(Reactive.class, HandingOver.class), "spring.main.lazy-initialization=" + isLazy);
-        assertThat(unfenced(shop.context())).containsExactly("HandingOver.sell", "Reactive.sell");
+        shop.start(onJdbc(Reactive.class, DemandingReactive.class), "spring.main.lazy-initialization=" + isLazy);
+        assertThat(unfenced(shop.context())).containsExactly("DemandingReactive.sell", "Reactive.sell");
 
         shop.context().getBean(Reactive.class).sell(Site.newSku(), Mono.empty()).block(Site.PATIENCE);
 
@@ -195,12 +189,11 @@ class UnfencedMethodsTest {
 
     @Test
     @Tag("nightly")
-    void anUnfencedPrimaryPoolStopsTheStartOrShowsInTheHealth() {
-        assertThatThrownBy(() -> shop.start(onJdbc(Early.class, Demanding.class)))
-                .hasMessageContainingAll("Demanding.sell", "'dataSource' has no fence", "inject an ObjectProvider");
+    void anUnfencedPrimaryPoolShowsInTheLogAndInTheHealth(CapturedOutput output) {
+        shop.start(onJdbc(Early.class, Demanding.class));
 
-        shop.start(onJdbc(Early.class));
-
+        assertThat(output)
+                .contains("Demanding.sell is not fenced", "'dataSource' has no fence", "inject an ObjectProvider");
         assertThat(unfenced(shop.context())).contains("Sales.locked").doesNotContain("Sales.unfenced");
         assertThat(health())
                 .containsKey("unfencedMethods")
@@ -353,6 +346,39 @@ class UnfencedMethodsTest {
             sales.sell(sku, write).block(Site.PATIENCE);
 
             assertThat(unfenced(context)).isEmpty();
+        }
+    }
+
+    @Test
+    void doesNotReportABlockingMethodThatUsesItsCallersConnection() {
+        shop.start(onJdbc(), "reactive-lock.store=memory");
+        String sku = Site.newSku();
+        Runnable sale = shop.sale("strict", sku);
+        shop.sales().transactional(sku, sale);
+
+        shop.sales()
+                .transactional(
+                        sku,
+                        () -> IntStream.range(0, MANY_RUNS)
+                                .forEach(run -> shop.sales().locked(sku, sale)));
+
+        assertThat(unfenced(shop.context())).isEmpty();
+    }
+
+    @Test
+    @Tag("nightly")
+    void doesNotReportAReactiveMethodThatUsesItsCallersConnection() {
+        try (R2dbcShop reactive = new R2dbcShop()) {
+            reactive.start(reactive.pool(main), "reactive-lock.store=memory");
+            R2dbcShop.Sales sales = reactive.sales();
+            String sku = Site.newSku();
+            Mono<Void> sale = reactive.sale("strict", sku);
+            sales.transactional(sku, sale).block(Site.PATIENCE);
+
+            sales.transactional(sku, sales.locked(sku, sale).repeat(MANY_RUNS).then())
+                    .block(Site.PATIENCE);
+
+            assertThat(unfenced(reactive.context())).isEmpty();
         }
     }
 }

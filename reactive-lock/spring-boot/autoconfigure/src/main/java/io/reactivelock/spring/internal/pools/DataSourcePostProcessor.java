@@ -20,6 +20,7 @@ import javax.sql.DataSource;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -152,6 +153,11 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
         return proxy;
     }
 
+    @Override
+    protected List<Advisor> leadingAdvisors(DataSource source) {
+        return VendorConnections.advisors(Objects.requireNonNull(known.get(source)));
+    }
+
     /** Forgets a former target of a router, unless it has a name of its own. Its proxy still checks each write. */
     private void forget(DataSource pool, String router) {
         JdbcPoolFence fence = known.get(pool);
@@ -206,6 +212,9 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
                     pools.addUnreached(name, PoolState.HIDDEN);
                 }
             });
+        }
+        if (hasHibernate) {
+            SecondLevelCache.warnIfUsed(beans);
         }
         if (hasHibernate && !hasTenants) { // Hibernate can also find its provider among the beans
             Stream.of(beans.getBeanNamesForType(HibernateTenants.providerType(), true, false))

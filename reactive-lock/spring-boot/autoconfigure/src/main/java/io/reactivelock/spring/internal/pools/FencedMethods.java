@@ -1,6 +1,7 @@
 package io.reactivelock.spring.internal.pools;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -80,8 +81,8 @@ public final class FencedMethods {
             return isOver;
         }
 
-        public Run begin(FencingToken token) {
-            return new Run(this, token);
+        public Run begin(Lease lease) {
+            return new Run(this, lease);
         }
 
         private synchronized void hit() {
@@ -105,12 +106,14 @@ public final class FencedMethods {
     public final class Run implements AutoCloseable {
         private final Watch watch;
         private final FencingToken token;
+        private final boolean isNested;
         private final AtomicBoolean own = new AtomicBoolean();
         private final AtomicBoolean isUsed;
 
-        private Run(Watch watch, FencingToken token) {
+        private Run(Watch watch, Lease lease) {
             this.watch = watch;
-            this.token = token;
+            this.token = lease.token();
+            this.isNested = lease.isReentry();
             this.isUsed = running.computeIfAbsent(token, first -> own);
         }
 
@@ -122,7 +125,7 @@ public final class FencedMethods {
         public void succeeded(boolean hasCommitted) {
             if (hasCommitted || isUsed.get()) {
                 watch.hit();
-            } else {
+            } else if (!isNested) { // a nested call can write on a connection that its caller has borrowed
                 watch.miss();
             }
         }

@@ -138,12 +138,18 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
                 proxy.setProxyTargetClass(false);
                 evaluateProxyInterfaces(source.getClass(), proxy);
             }
+            proxy.addAdvisors(leadingAdvisors(source));
             proxy.addAdvisor(advisor(lend, call -> fits(source, call.getArguments()) ? source : null));
             customizeProxyFactory(proxy);
             S created = type.cast(proxy.getProxy(getProxyClassLoader()));
             mirror(source, created);
             return created;
         });
+    }
+
+    /** Returns the advisors that a call to the proxy of a source passes first. */
+    protected List<Advisor> leadingAdvisors(S source) {
+        return List.of();
     }
 
     protected final void forgetProxy(S source) {

@@ -1,0 +1,56 @@
+package io.reactivelock.spring.internal.pools;
+
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.shared.internal.HiddenPart;
+import java.lang.reflect.Method;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import javax.sql.DataSource;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
+import org.springframework.util.ClassUtils;
+
+/** Intercepts the methods that return a pool's own connection class, as Druid's do. No fenced connection has that class. */
+record VendorConnections(JdbcPoolFence fence) implements MethodInterceptor {
+
+    /** A call through {@link DataSource} uses a bridge method, which only a pointcut can tell from the pool's own. */
+    static List<Advisor> advisors(JdbcPoolFence fence) {
+        if (!returnsSubtype(ClassUtils.getMethod(fence.source().getClass(), "getConnection"))) {
+            return List.of();
+        }
+        return List.of(new StaticMethodMatcherPointcutAdvisor(new VendorConnections(fence)) {
+            @Override
+            public boolean matches(Method method, Class<?> target) {
+                return returnsSubtype(method);
+            }
+        });
+    }
+
+    private static boolean returnsSubtype(Method method) {
+        return method.getReturnType() != Connection.class && Connection.class.isAssignableFrom(method.getReturnType());
+    }
+
+    @Override
+    public @Nullable Object invoke(MethodInvocation call) throws Throwable {
+        Method method = call.getMethod();
+        if (ThreadLeases.fencedBy(fence.source()).isEmpty()) {
+            return AopUtils.invokeJoinpointUsingReflection(fence.source(), method, call.getArguments());
+        }
+        String problem = "Code under a lock borrows a " + method.getReturnType().getSimpleName() + " from the pool '"
+                + fence.name() + "', which cannot be fenced; call getConnection() on a variable of type DataSource";
+        Object connection = call.proceed();
+        if (connection instanceof Connection fenced && !method.getReturnType().isInstance(fenced)) {
+            fenced.close();
+            throw new SQLException(problem);
+        }
+        if (fence.access().state() == PoolState.FENCED) { // a method that DataSource lacks
+            HiddenPart.logOnce(problem);
+        }
+        return connection;
+    }
+}
