@@ -60,9 +60,15 @@ final class GatedRowStream<T> implements RowStream<T> {
         return this;
     }
 
+    /** Logs nothing, because a work usually abandons its stream when its client disconnects. */
     private synchronized void stop() {
         if (reading.get() != null) {
-            close().onComplete(closed -> ended(onError, gate.late()));
+            close().onComplete(closed -> ended(
+                    onError,
+                    new FencingGuardException(
+                            FencingGuardException.Kind.PERMANENT,
+                            "the work has ended, so its row stream was closed; let the work wait for the end of the stream",
+                            null)));
         }
     }
 
