@@ -22,10 +22,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.util.concurrent.Queues;
 
 /**
  * The entries on PostgreSQL. An entry is the check: it keeps the token the highest until the transaction ends. The same
@@ -71,6 +73,11 @@ final class PostgresEntries implements Entries {
 
     /** Whether an entry has been sent. This only saves calls, because the server keeps its own note of the entry. */
     private volatile boolean hasEntered;
+
+    /** Completes with the reply to an entry that was pipelined with the application's statements. */
+    private volatile Mono<Void> entryReply = Mono.empty();
+
+    private final AtomicInteger statementsBehindEntry = new AtomicInteger();
 
     /** Whether a statement was sent in auto-commit under the session's entry, so that it may have committed. */
     private volatile boolean runsAlone;
@@ -245,16 +252,22 @@ final class PostgresEntries implements Entries {
         if (isFirst && !isReadOnly && statement.has(StatementKind.TABLE_LOCK) && !statement.needsEntry(false)) {
             return enterAheadOfLock(step);
         }
+        if (hasEntered && statementsBehindEntry.incrementAndGet() == Queues.SMALL_BUFFER_SIZE) {
+            // r2dbc-postgresql queues exactly as many requests as flatMap sends, so the entry must free its slot.
+            return entryReply;
+        }
         if (hasEntered || !statement.needsEntry(isReadOnly) || statement.has(StatementKind.MODE)) {
             return Mono.empty();
         }
         hasEntered = true;
-        step.apply(check().onErrorComplete(error -> {
+        statementsBehindEntry.set(1);
+        entryReply = step.apply(check().onErrorComplete(error -> {
                     // A return to a savepoint can revive the transaction, so the next statement must enter again.
                     hasEntered = false;
                     return isAborted(error);
                 }))
-                .subscribe();
+                .cache();
+        entryReply.subscribe();
         return Mono.empty();
     }
 
