@@ -42,6 +42,7 @@ import reactor.core.scheduler.Schedulers;
 abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContract<D> {
     private static final String ADD = "UPDATE # SET n = n + 1 WHERE id = 1";
     private static final String INSERT = "INSERT INTO # (id, n) VALUES ($1, 0)";
+    private static final String WIDE_ROWS = "SELECT id, repeat('x', 300000) FROM # FOR UPDATE";
 
     final String table = "item_" + UUID.randomUUID().toString().replace("-", "");
 
@@ -250,6 +251,31 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
         assertThat(ids).hasSize(2_000).startsWith("1").endsWith("2000");
     }
 
+    @Test
+    void streamsAFewWideRowsAheadOfTheirCommit() {
+        fill(50);
+        Connection plain = ((R2dbcSubject.R2dbcSession) connect(subject)).connection();
+
+        List<Boolean> isCommitted = await(subject.guard()
+                .withLock(
+                        locks,
+                        request,
+                        lease -> checked.create(Mono.just(plain))
+                                .flatMapMany(connection -> values(connection, WIDE_ROWS))
+                                .map(id -> plain.isAutoCommit())
+                                .collectList()));
+
+        assertThat(isCommitted).hasSize(50).startsWith(false).endsWith(true);
+    }
+
+    @Test
+    void runsAStatementForEachWideRow() {
+        fill(50);
+
+        assertThat(sameAsBare(connection -> values(connection, WIDE_ROWS).concatMap(id -> counts(connection, ADD))))
+                .hasSize(50);
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {5, 2_000})
     void freesTheRowsOfAReaderThatCancels(int rows) {
@@ -287,16 +313,7 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
                         .thenMany(
                                 Flux.<Object>merge(counts(connection, ADD), Flux.defer(connection::commitTransaction)))
                 : counts(connection, ADD);
-        Mono<?> call = start(subject.guard()
-                .withLock(
-                        locks,
-                        request,
-                        lease -> Flux.usingWhen(
-                                        checked.create(subject.pool().create()),
-                                        write,
-                                        connection ->
-                                                Mono.from(connection.close()).doOnTerminate(closed::tryEmitEmpty))
-                                .then()));
+        Mono<?> call = start(untilClosed(write, closed));
         database.awaitBlocked("UPDATE " + table, 1);
 
         backend.held.clear();
@@ -401,6 +418,20 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
         assertThat(signals(onLeased(all(program)))).isEqualTo(bare);
         assertThat(checksum()).isEqualTo(stored);
         return bare;
+    }
+
+    /** Runs a program under a lease, and signals the close of its connection, which can follow a lost lease. */
+    final Mono<Void> untilClosed(Program program, Sinks.Empty<Void> closed) {
+        return subject.guard()
+                .withLock(
+                        locks,
+                        request,
+                        lease -> Flux.usingWhen(
+                                        checked.create(subject.pool().create()),
+                                        program,
+                                        connection ->
+                                                Mono.from(connection.close()).doOnTerminate(closed::tryEmitEmpty))
+                                .then());
     }
 
     private void reset() {
@@ -511,6 +542,62 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
 
             assertThat(columns).containsExactly(3, 4);
             assertThat(rows()).isEqualTo(3);
+        }
+
+        @Test
+        void acceptsAsManyConcurrentStatementsAsTheDriver() {
+            assertThat(sameAsBare(connection -> Mono.from(connection.beginTransaction())
+                            .thenMany(Flux.range(0, 300).flatMap(each -> counts(connection, ADD)))
+                            .count()
+                            .delayUntil(count -> connection.commitTransaction())))
+                    .containsExactly(300L);
+        }
+
+        @Test
+        void readsALongResultAfterSingle() {
+            assertThat(sameAsBare(
+                            connection -> insertsThroughFunction(connection).count()))
+                    .containsExactly(999L);
+            assertThat(rows()).isEqualTo(1_000);
+        }
+
+        @Test
+        void reportsAFailedCommitToTheReaderOfASingleResult() {
+            database.execute("ALTER TABLE " + table + " ADD UNIQUE (n) DEFERRABLE INITIALLY DEFERRED");
+
+            assertThat(sameAsBare(
+                            connection -> insertsThroughFunction(connection).count()))
+                    .containsExactly("R2dbcException");
+        }
+
+        @Test
+        void doesNotCommitASingleResultAfterALostLease() { // B7
+            Sinks.Empty<Void> reading = Sinks.empty();
+            Sinks.Empty<Void> closed = Sinks.empty();
+            Mono<?> call = start(untilClosed(
+                    connection -> insertsThroughFunction(connection)
+                            .doOnNext(row -> reading.tryEmitEmpty())
+                            .concatMap(row -> Mono.never()),
+                    closed));
+            await(reading.asMono());
+
+            super.backend.held.clear();
+
+            assertThat(failure(call)).isInstanceOf(LeaseLostException.class);
+            await(closed.asMono());
+            assertThat(rows()).isOne();
+        }
+
+        /** Reads the rows only after the publisher of the results has completed. */
+        private Flux<String> insertsThroughFunction(Connection connection) {
+            Statement query = statement(connection, "SELECT add_#(id) FROM generate_series(2, $1) id")
+                    .bind(0, 1_000);
+            return counts(
+                            connection,
+                            "CREATE OR REPLACE FUNCTION add_#(next int) RETURNS int LANGUAGE sql"
+                                    + " AS 'INSERT INTO # (id, n) VALUES (next, 0) RETURNING id'")
+                    .then(Flux.from(query.execute()).single())
+                    .flatMapMany(result -> result.map(row -> "a row"));
         }
 
         @Test

@@ -93,7 +93,7 @@ final class GatedRequest extends Flux<Object> {
 
         void readAhead() {
             backlog = new Backlog(() -> isWithdrawn || demand.get() > 0, this::emit);
-            super.request(RequestWithStepAfter.HELD_BACK);
+            super.request(RowWindow.MAX_ROWS);
         }
 
         private void drainBacklog() {

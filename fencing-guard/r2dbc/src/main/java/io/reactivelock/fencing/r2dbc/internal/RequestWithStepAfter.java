@@ -35,7 +35,7 @@ import reactor.util.context.Context;
  * -----------------------------------------  -------------------------------------------------------------------
  * a cancel before the request is sent        nothing is sent
  * a cancel afterwards                        the request runs to its end, and results not yet emitted are freed
- * a query has more rows than are held back   the earliest row streams, and the guard waits until it has been read
+ * a query exceeds its {@link RowWindow}      the earliest rows stream, and the guard waits until they are read
  * the reader of such a stream cancels        a cursor stops; any other result is read to its end, and dropped
  * the step succeeds                          all results are emitted, with the errors that they contain
  * the prepared statement was out of date     it runs once more, as the driver would run it in auto-commit
@@ -43,12 +43,6 @@ import reactor.util.context.Context;
  * </pre>
  */
 final class RequestWithStepAfter {
-
-    /**
-     * The rows of a query that wait for the commit. A longer result streams, and all results of a write wait. A driver
-     * buffers fewer rows, so a program that sends a statement for each row works wherever it does on the bare driver.
-     */
-    static final int HELD_BACK = 512;
 
     private static final String ABORTED = "25P02";
 
@@ -62,8 +56,11 @@ final class RequestWithStepAfter {
     // The driver's signals follow each other, and the last step follows them.
     private final Deque<Slot> slots = new ArrayDeque<>(2);
     private final List<Object> values = new ArrayList<>(0);
-    private int heldRows;
+    private final RowWindow window;
     private @Nullable Throwable failure;
+
+    /** The only result, if the publisher has completed before the commit. Its reader then gets the outcome. */
+    private volatile @Nullable HeldResult streaming;
 
     /** A result that still holds segments, or may get some. */
     private final class Slot {
@@ -118,6 +115,7 @@ final class RequestWithStepAfter {
             Runnable passTurn) {
         this.session = session;
         this.driver = Driver.of(session);
+        this.window = new RowWindow(session);
         this.steps = steps;
         this.request = request;
         this.subscriber = subscriber;
@@ -143,9 +141,7 @@ final class RequestWithStepAfter {
 
     private void start(Publisher<?> ofDriver, @Nullable Supplier<UserRequest> again) {
         steps.get()
-                .around(
-                        gate -> subscriber.isCancelled() ? Mono.empty() : readAll(ofDriver, gate),
-                        subscriber::isCancelled)
+                .around(gate -> subscriber.isCancelled() ? Mono.empty() : readAll(ofDriver, gate), this::isCancelled)
                 .onErrorStop() // G11
                 .subscribe(
                         isUsable -> {
@@ -230,21 +226,45 @@ final class RequestWithStepAfter {
                         .then();
     }
 
-    /** Counts a new row. If too many are held, it releases the earliest, and completes when the reader has had that. */
+    /** Counts a new row, releases the rows that exceed the window, and completes when the next may be fetched. */
     private Mono<Void> makeRoom() {
-        if (heldRows < HELD_BACK) {
-            heldRows++;
-            return Mono.empty();
+        int excess = window.add();
+        Mono<Void> consumed = Mono.empty();
+        for (int i = 0; i < excess; i++) {
+            consumed = releaseEarliestRow();
         }
+        return window.awaitRoom(consumed);
+    }
+
+    private Mono<Void> releaseEarliestRow() {
         while (true) {
             Slot earliest = slots.element();
-            earliest.emit();
+            if (!earliest.isEmitted) {
+                earliest.emit();
+                completeIfUnread(earliest.result);
+            }
             Mono<Void> taken = earliest.result.releaseRow();
             if (taken != null) {
                 return taken;
             }
             slots.remove().result.releaseAll();
         }
+    }
+
+    /**
+     * Completes the publisher for an operator such as {@code single()}, which passes the result on only then. For a
+     * bound statement, r2dbc-postgresql also emits one result and completes before any row is read.
+     */
+    private void completeIfUnread(HeldResult result) {
+        if (driver == Driver.POSTGRESQL && request.isBound() && !result.hasReader() && !result.isDiscarded()) {
+            streaming = result;
+            subscriber.complete();
+        }
+    }
+
+    private boolean isCancelled() {
+        HeldResult result = streaming;
+        return subscriber.isCancelled() || (result != null && result.isDiscarded());
     }
 
     /** MySQL has no RETURNING, so r2dbc-mariadb makes up a row with the key, and then cannot emit segments. */
@@ -323,7 +343,7 @@ final class RequestWithStepAfter {
     private void finish(@Nullable Throwable error) {
         if (error == null) {
             subscriber.complete();
-        } else if (!subscriber.isCancelled()) {
+        } else if (!isCancelled()) {
             subscriber.error(error);
         }
     }

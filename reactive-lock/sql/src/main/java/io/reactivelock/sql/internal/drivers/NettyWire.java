@@ -35,9 +35,10 @@ public final class NettyWire implements Wire {
     private final Channel channel;
     private final AtomicBoolean isSampling = new AtomicBoolean();
     private final AtomicLong changes = new AtomicLong();
+    private final AtomicLong received = new AtomicLong();
+    private volatile boolean isCounting;
 
     // Confined to the channel's event loop
-    private boolean isCounting;
     private long unsent;
 
     private NettyWire(Channel channel) {
@@ -65,11 +66,23 @@ public final class NettyWire implements Wire {
         return changes.get();
     }
 
-    private void sample() {
+    /** Returns the number of bytes that have arrived. Counting starts shortly after the first call. */
+    public long receivedBytes() {
+        if (!isCounting) {
+            onLoop(this::startCounting);
+        }
+        return received.get();
+    }
+
+    private void startCounting() {
         if (!isCounting && channel.isOpen()) {
             isCounting = true;
             channel.pipeline().addFirst(new Arrivals());
         }
+    }
+
+    private void sample() {
+        startCounting();
         ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
         long left = buffer == null ? 0 : buffer.totalPendingWriteBytes() - buffer.currentProgress();
         if (left != unsent) {
@@ -142,7 +155,8 @@ public final class NettyWire implements Wire {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {
-            if (message instanceof ByteBuf) {
+            if (message instanceof ByteBuf bytes) {
+                received.addAndGet(bytes.readableBytes());
                 changes.incrementAndGet();
             }
             context.fireChannelRead(message);

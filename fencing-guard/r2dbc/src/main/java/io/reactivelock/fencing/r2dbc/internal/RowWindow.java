@@ -1,0 +1,71 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.reactivelock.sql.internal.drivers.NettyWire;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * Decides how many rows of an auto-commit query are buffered until its commit. Earlier rows stream to the reader.
+ *
+ * <p>The buffer lets the query commit while its reader waits for another statement, which may need the query's
+ * connection or its row locks. Wide rows would fill the memory, so they are buffered only if the reader stalls. R2DBC
+ * does not expose the size of a row, so this class counts the bytes that arrive on the socket.
+ */
+final class RowWindow {
+
+    /** Exceeds the drivers' own buffers, so a statement for each row works wherever it does on the plain driver. */
+    static final int MAX_ROWS = 512;
+
+    /** Rows are wide if up to {@link #MAX_ROWS} of them exceed this size. */
+    private static final long MAX_BYTES = 8 << 20;
+
+    private static final Duration STALL = Duration.ofSeconds(1);
+
+    private enum Mode {
+        NARROW,
+        WIDE,
+        STALLED
+    }
+
+    private final R2dbcSession session;
+    private volatile Mode mode = Mode.NARROW;
+    private @Nullable NettyWire wire;
+    private long rows;
+    private long bytesAtMark;
+    private int buffered;
+
+    RowWindow(R2dbcSession session) {
+        this.session = session;
+    }
+
+    /** Counts a new row, and returns how many of the earliest rows must leave the buffer. */
+    int add() {
+        if (mode == Mode.NARROW && measure() > MAX_BYTES) {
+            mode = Mode.WIDE;
+        }
+        int excess = Math.max(0, buffered + 1 - (mode == Mode.WIDE ? 1 : MAX_ROWS));
+        buffered += 1 - excess;
+        return excess;
+    }
+
+    /** Returns the size of the current group of rows. It skips the first row, so a single row costs nothing. */
+    private long measure() {
+        long index = rows++;
+        if (index == 1 && session.wire().orElse(null) instanceof NettyWire socket) {
+            wire = socket;
+        }
+        long received = wire == null ? 0 : wire.receivedBytes();
+        if (index % MAX_ROWS == 1) {
+            bytesAtMark = received;
+        }
+        return received - bytesAtMark;
+    }
+
+    /** Completes when the next row may be fetched, given a signal that the reader has consumed the released rows. */
+    Mono<Void> awaitRoom(Mono<Void> consumed) {
+        return mode == Mode.WIDE
+                ? consumed.or(Mono.delay(STALL).then(Mono.fromRunnable(() -> mode = Mode.STALLED)))
+                : consumed;
+    }
+}
