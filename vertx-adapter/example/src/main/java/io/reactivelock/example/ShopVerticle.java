@@ -67,10 +67,7 @@ final class ShopVerticle extends VerticleBase {
     private Future<Integer> sell(String sku) {
         LockRequest request =
                 LockRequest.of("item:" + sku).leaseTime(Duration.ofSeconds(5)).waitTime(Duration.ofSeconds(2));
-        return guard.withLock(
-                locks,
-                request,
-                lease -> guard.write(lease.name(), lease.token(), connection -> takeOne(connection, sku)));
+        return guard.withLock(locks, request, lease -> guard.write(lease, connection -> takeOne(connection, sku)));
     }
 
     /** Reads and then writes. The guard keeps other writers out in between, even if this process pauses. */

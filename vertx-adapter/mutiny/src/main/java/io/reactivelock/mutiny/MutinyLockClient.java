@@ -6,6 +6,7 @@ import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientDisposedException;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.spi.LockBackend;
@@ -45,7 +46,18 @@ public interface MutinyLockClient {
     }
 
     /**
-     * Creates a client over a {@link LockClient}. Use it to set options, or to share one client with Reactor code.
+     * Creates a client with the given options.
+     *
+     * @param backend the store for the locks; it is closed with the client, and closes only connections that it opened
+     * @param options the client options
+     * @return the client
+     */
+    static MutinyLockClient create(LockBackend backend, LockClientOptions options) {
+        return create(LockClient.create(backend, options));
+    }
+
+    /**
+     * Creates a client over a {@link LockClient}. Use it to share one client with Reactor code.
      *
      * @param client the underlying client, which is closed with this client
      * @return the client
@@ -135,6 +147,23 @@ public interface MutinyLockClient {
      * @return the work's items
      */
     <T> Multi<T> withLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work);
+
+    /**
+     * Runs the work like {@link #withLockMany}, but tries only once, like {@link LockClient#tryWithLockMany}. If the
+     * lock is already held, the function is not called.
+     *
+     * <p>The default fails with {@link UnsupportedOperationException}. The clients from {@code create} override it.
+     *
+     * @param request the lock to acquire
+     * @param work the work to run while the lock is held
+     * @param <T> type of the items
+     * @return the work's items, or no items if the lock is already held
+     */
+    default <T> Multi<T> tryWithLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
+        return Multi.createFrom()
+                .failure(() -> new UnsupportedOperationException(
+                        getClass().getName() + " does not implement tryWithLockMany"));
+    }
 
     /**
      * Opens the backend's connections before the first acquire, like {@link LockClient#connect}. The call is optional,

@@ -55,12 +55,24 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Multi<T> withLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
+        return many(request, work, body -> client.withLockMany(request, body));
+    }
+
+    @Override
+    public <T> Multi<T> tryWithLockMany(LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
+        return many(request, work, body -> client.tryWithLockMany(request, body));
+    }
+
+    private static <T> Multi<T> many(
+            LockRequest request,
+            Function<? super MutinyLease, Multi<? extends T>> work,
+            Function<Function<Lease, Flux<T>>, Flux<T>> locked) {
         Function<Lease, Multi<? extends T>> body =
                 body(request, work, Multi.createFrom().<T>empty());
         return Caller.multi(caller -> caller.isInTransaction()
                 .flatMapMany(isInside -> isInside
                         ? Flux.error(inTransaction(request))
-                        : client.withLockMany(request, lease -> caller.<T>workMany(() -> body.apply(lease)))));
+                        : locked.apply(lease -> caller.<T>workMany(() -> body.apply(lease)))));
     }
 
     @Override

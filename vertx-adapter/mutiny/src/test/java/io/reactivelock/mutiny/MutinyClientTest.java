@@ -39,8 +39,8 @@ class MutinyClientTest {
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
-    private final MutinyLockClient locks = MutinyLockClient.create(
-            LockClient.create(server, LockClientOptions.defaults().scheduler(time)));
+    private final MutinyLockClient locks =
+            MutinyLockClient.create(server, LockClientOptions.defaults().scheduler(time));
 
     private <T> UniAssertSubscriber<T> subscribe(Uni<T> uni) {
         UniAssertSubscriber<T> subscriber = uni.subscribe().withSubscriber(UniAssertSubscriber.create());
@@ -74,6 +74,23 @@ class MutinyClientTest {
         assertThat(lease.token().value()).isPositive();
         assertThat(lease.remaining()).isPositive();
         assertThat(lease.toString()).contains("lock");
+    }
+
+    @Test
+    @DisplayName("tryWithLockMany streams under a free lock, and completes empty for a held one")
+    void triesAStreamOnce() {
+        Multi<Integer> numbers =
+                locks.tryWithLockMany(REQUEST, lease -> Multi.createFrom().items(1, 2));
+
+        AssertSubscriber<Integer> first = numbers.subscribe().withSubscriber(AssertSubscriber.create(1));
+        assertThat(isHeld()).isTrue();
+        numbers.subscribe()
+                .withSubscriber(AssertSubscriber.create(2))
+                .assertCompleted()
+                .assertHasNotReceivedAnyItem();
+
+        first.request(1).assertItems(1, 2).assertCompleted();
+        assertThat(isHeld()).isFalse();
     }
 
     @Test

@@ -4,7 +4,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
-import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.spi.LockBackend;
@@ -27,7 +26,7 @@ final class MutinySubject implements LockSubject {
     }
 
     static LockSubject open(LockBackend backend, LockClientOptions options) {
-        return new MutinySubject(MutinyLockClient.create(LockClient.create(backend, options)));
+        return new MutinySubject(MutinyLockClient.create(backend, options));
     }
 
     @Override

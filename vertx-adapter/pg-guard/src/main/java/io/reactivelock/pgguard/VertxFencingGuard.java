@@ -14,6 +14,7 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
 import io.reactivelock.pgguard.internal.Futures;
+import io.reactivelock.pgguard.internal.Tuples;
 import io.reactivelock.vertx.VertxLease;
 import io.reactivelock.vertx.VertxLockClient;
 import io.reactivelock.vertx.internal.VertxVersion;
@@ -21,14 +22,11 @@ import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Tuple;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
@@ -249,6 +247,18 @@ public final class VertxFencingGuard {
     }
 
     /**
+     * Calls {@link #write(String, FencingToken, Function)} with the name and the token of a lease.
+     *
+     * @param lease the lease from {@link #withLock}
+     * @param work the statements to run
+     * @param <T> type of the value
+     * @return the work's value, after the commit
+     */
+    public <T> Future<T> write(VertxLease lease, Function<? super SqlConnection, ? extends Future<T>> work) {
+        return write(Objects.requireNonNull(lease, "lease").name(), lease.token(), work);
+    }
+
+    /**
      * Runs the work in a guarded transaction: begins, checks the token, calls the work and commits.
      *
      * <p>Completes with the work's value after the commit. A failure of the work rolls back and passes through. The
@@ -277,8 +287,8 @@ public final class VertxFencingGuard {
     }
 
     /**
-     * Runs the work like {@link #write}, but at most once per operation. Use it for writes that the same holder or a
-     * later holder retries after an unknown outcome.
+     * Runs the work like {@link #write(String, FencingToken, Function)}, but at most once per operation. Use it for
+     * writes that the same holder or a later holder retries after an unknown outcome.
      *
      * <p>If the operation is already committed, the work is not called. The operation is recorded in
      * {@code fencing_guard_operation}, in the work's transaction, and is remembered until you delete that row. If the
@@ -433,16 +443,7 @@ public final class VertxFencingGuard {
     }
 
     private Future<Long> update(Update update, FencingToken token, String sql, Tuple parameters) {
-        int size = Objects.requireNonNull(parameters, "parameters").size();
-        if (update.parameters() != size && update.parameters() != Update.UNCOUNTED) {
-            throw new IllegalArgumentException("the statement needs " + update.parameters() + " parameters, but got "
-                    + size + ": " + FencingGuardException.excerpt(sql));
-        }
-        List<@Nullable Object> values = new ArrayList<>(size);
-        for (int i = 0; i < size; i++) {
-            values.add(parameters.getValue(i));
-        }
-        return Futures.start(leases.untilLost(token, update.run().apply(new Update.Values(values, true))));
+        return Futures.start(leases.untilLost(token, Tuples.bind(update, sql, parameters)));
     }
 
     private <T> Future<T> grant(

@@ -147,7 +147,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
                 () -> behind.withLock(
                         locks,
                         LockRequest.of(resource),
-                        lease -> recordContext(behind.write(resource, lease.token(), tx -> recordContext(write(tx))))
+                        lease -> recordContext(behind.write(lease, tx -> recordContext(write(tx))))
                                 .compose(done ->
                                         recordContext(behind.update(resource, lease.token(), insert(), Tuple.tuple())))
                                 .compose(done -> recordContext(behind.advance(resource, Database.token(1))))));

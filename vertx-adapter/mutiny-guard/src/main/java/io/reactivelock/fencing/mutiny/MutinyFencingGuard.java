@@ -17,10 +17,13 @@ import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
+import io.reactivelock.pgguard.internal.Tuples;
+import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
 import io.vertx.mutiny.sqlclient.Pool;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import io.vertx.mutiny.sqlclient.Tuple;
 import java.lang.ref.WeakReference;
 import java.util.Map;
 import java.util.Objects;
@@ -194,6 +197,22 @@ public final class MutinyFencingGuard {
     }
 
     /**
+     * Runs work with many items, like {@link #withLock}. An advance is rejected before the first item, so no item is
+     * emitted twice. See {@link MutinyLockClient#withLockMany} for items, demand, cancellation and a lost lease.
+     *
+     * @param locks the lock client
+     * @param request the lock to acquire
+     * @param work the work to run while the lock is held; only its guarded writes are checked
+     * @param <T> type of the items
+     * @return the work's items
+     */
+    public <T> Multi<T> withLockMany(
+            MutinyLockClient locks, LockRequest request, Function<? super MutinyLease, Multi<? extends T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        return this.<T>grantMany(locks, GrantRetry.first(request, options), decorated(work));
+    }
+
+    /**
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
      * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
      *
@@ -272,6 +291,67 @@ public final class MutinyFencingGuard {
         return lend(resource, token, Objects.requireNonNull(operation, "operation"), wrapped(work));
     }
 
+    /**
+     * Calls {@link #update(String, FencingToken, String, Tuple)} with the name and the token of a lease.
+     *
+     * @param lease the lease from {@link #withLock}
+     * @param sql one INSERT, UPDATE or DELETE
+     * @param parameters the parameters of the statement, which are copied
+     * @return the number of rows written
+     */
+    public Uni<Long> update(MutinyLease lease, String sql, Tuple parameters) {
+        return update(Objects.requireNonNull(lease, "lease").name(), lease.token(), sql, parameters);
+    }
+
+    /**
+     * Checks the token and runs one statement, which saves the round trips of {@code write}. The holder's {@link
+     * #advance} must have completed. Only this token is checked, so use {@code write} under several locks.
+     *
+     * <p>Cancelling does not undo a statement that was already sent. If the connection is lost after that, the outcome
+     * is unknown.
+     *
+     * @param resource the resource to write
+     * @param token the fencing token of the lease
+     * @param sql one INSERT, UPDATE or DELETE, without RETURNING or a WITH that writes; parameters are {@code $1},
+     *     {@code $2} and so on, or {@code ?} on MySQL and MariaDB
+     * @param parameters the parameters of the statement, which are copied
+     * @return the number of rows written
+     */
+    public Uni<Long> update(String resource, FencingToken token, String sql, Tuple parameters) {
+        Objects.requireNonNull(parameters, "parameters");
+        return onCaller(Tuples.bind(guard.update(resource, token, sql), sql, parameters.getDelegate()));
+    }
+
+    /**
+     * Calls {@link #check(SqlConnection, String, FencingToken)} with the name and the token of a lease.
+     *
+     * @param connection a connection with an open transaction
+     * @param lease the lease from {@link #withLock}
+     * @return a null item when the fence is locked
+     */
+    public Uni<Void> check(SqlConnection connection, MutinyLease lease) {
+        return check(connection, Objects.requireNonNull(lease, "lease").name(), lease.token());
+    }
+
+    /**
+     * Checks the token in the caller's transaction, and locks the resource's fence until that transaction ends. A later
+     * holder cannot advance before then. Only this token is checked.
+     *
+     * <p>Begin the transaction with {@link Pool#withTransaction}; the check fails without one. Call it before any read,
+     * and wait for it before you send the next statement. Roll back if it fails or if you cancel it.
+     *
+     * @param connection a connection with an open transaction
+     * @param resource the resource to write
+     * @param token the fencing token of the lease
+     * @return a null item when the fence is locked
+     */
+    public Uni<Void> check(SqlConnection connection, String resource, FencingToken token) {
+        Mono<Void> check =
+                guard.check(Objects.requireNonNull(connection, "connection").getDelegate(), resource, token);
+        // The cache keeps a cancel from the session, which would close the caller's connection.
+        return onCaller(Mono.defer(check::cache));
+    }
+
     io.vertx.sqlclient.Pool pool() {
         return pool;
     }
@@ -310,6 +390,22 @@ public final class MutinyFencingGuard {
 
     private static <T> Uni<T> onCaller(Mono<T> call) {
         return Caller.uni(caller -> call.contextWrite(caller::register));
+    }
+
+    private <T> Multi<T> grantMany(
+            MutinyLockClient locks, GrantRetry retry, Function<MutinyLease, Multi<? extends T>> work) {
+        return locks.<T>withLockMany(
+                        retry.request(),
+                        lease -> advanceOnce(lease)
+                                .onFailure()
+                                .transform(retry::advanceFailed)
+                                .onItem()
+                                .<T>transformToMulti(advanced -> lease.isValid()
+                                        ? work.apply(lease)
+                                        : Multi.createFrom().<T>empty()))
+                .onFailure()
+                .recoverWithMulti(failure -> retry.<Multi<? extends T>>failed(
+                        failure, next -> this.<T>grantMany(locks, next, work), Multi.createFrom()::failure));
     }
 
     private static <T> Uni<T> grant(

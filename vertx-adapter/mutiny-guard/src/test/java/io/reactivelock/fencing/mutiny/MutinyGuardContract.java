@@ -15,12 +15,16 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.ProxyHints;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import io.vertx.mutiny.sqlclient.Tuple;
 import jakarta.persistence.PersistenceException;
 import jakarta.persistence.RollbackException;
 import java.io.IOException;
@@ -213,6 +217,51 @@ abstract class MutinyGuardContract {
         Object token = await(locked(lease -> Uni.createFrom().item(lease.token().value())));
 
         assertThat((Long) token).isGreaterThan(later(first).value());
+    }
+
+    @Test
+    void withLockManyAcquiresAgainAboveTheFenceAndEmitsEachItemOnce() { // D4
+        await(locked(lease -> shop.guard.advance(lease.name(), later(lease))));
+        Multi<Integer> sales = shop.guard.withLockMany(
+                locks, request, lease -> Multi.createFrom().items(1, 2, 3).call(() -> update(lease)));
+
+        assertThat(await(shop.request(() -> sales.collect().asList()))).containsExactly(1, 2, 3);
+        assertThat(sold()).isEqualTo(3);
+        assertThat(server.heldBy(request.name())).isEmpty();
+    }
+
+    @Test
+    void updateWritesUntilTheTokenIsStale() {
+        MutinyLease lease = advanced(request);
+        whileEnforced(() -> assertThat(await(update(lease))).isOne());
+        await(shop.guard.advance(lease.name(), later(lease)));
+
+        assertThatThrownBy(() -> await(update(lease))).isInstanceOf(StaleTokenException.class);
+        assertThat(sold()).isOne();
+    }
+
+    @Test
+    void checkGuardsATransactionUntilTheTokenIsStale() {
+        MutinyLease lease = advanced(request);
+        Uni<?> sale =
+                inTransaction(connection -> shop.guard.check(connection, lease).chain(() -> sell(connection)));
+        whileEnforced(() -> await(sale));
+        await(shop.guard.advance(lease.name(), later(lease)));
+
+        assertThatThrownBy(() -> await(sale)).isInstanceOf(StaleTokenException.class);
+        assertThat(sold()).isOne();
+    }
+
+    @Test
+    void aCancelledCheckLeavesTheConnectionOpen() {
+        MutinyLease lease = advanced(request);
+
+        await(inTransaction(connection -> {
+            shop.guard.check(connection, lease).subscribe().with(passed -> {}).cancel();
+            return sell(connection);
+        }));
+
+        assertThat(sold()).isOne();
     }
 
     @Test
@@ -491,6 +540,22 @@ abstract class MutinyGuardContract {
         ProxyHints.assertNamed(
                 Shop.IS_VERTX_4 ? "fencing-guard-mutiny" : "vertx-adapter-pg-guard", proxies.subList(0, 1));
         ProxyHints.assertNamed("fencing-guard-mutiny", proxies.subList(1, 2));
+    }
+
+    private Uni<Long> update(MutinyLease lease) {
+        String marker = ClientInternals.isMySql(shop.pool.getDelegate()) ? "?" : "$1";
+        return shop.guard.update(lease, "UPDATE item SET sold = sold + 1 WHERE sku = " + marker, Tuple.of(sku));
+    }
+
+    /** Uses the pool's delegate, which works on Vert.x 4 and 5. */
+    private Uni<?> inTransaction(Function<SqlConnection, Uni<?>> work) {
+        return shop.request(() -> Uni.createFrom()
+                .completionStage(shop.pool
+                        .getDelegate()
+                        .withTransaction(connection ->
+                                Future.fromCompletionStage(work.apply(SqlConnection.newInstance(connection))
+                                        .subscribeAsCompletionStage()))
+                        .toCompletionStage()));
     }
 
     private MutinyLease advanced(LockRequest lock) {
