@@ -8,6 +8,7 @@ import io.smallrye.mutiny.operators.AbstractUni;
 import io.smallrye.mutiny.subscription.MultiSubscriberAdapter;
 import io.smallrye.mutiny.subscription.UniSubscriber;
 import io.smallrye.mutiny.subscription.UniSubscription;
+import org.reactivestreams.FlowAdapters;
 import org.reactivestreams.Subscription;
 import reactor.adapter.JdkFlowAdapter;
 import reactor.core.CoreSubscriber;
@@ -22,10 +23,11 @@ public final class Bridge {
         return Infrastructure.onUniCreation(new MonoUni<>(mono));
     }
 
+    /** Avoids {@code JdkFlowAdapter}, for whose subscriber Reactor does not enforce rule 3.9 of Reactive Streams. */
     public static <T> Multi<T> multi(Flux<T> flux) {
         return Multi.createFrom()
                 .context(context -> Multi.createFrom()
-                        .safePublisher(JdkFlowAdapter.publisherToFlowPublisher(
+                        .safePublisher(FlowAdapters.toFlowPublisher(
                                 flux.contextWrite(outer -> outer.putAll(Contexts.toReactor(context))))));
     }
 
