@@ -112,11 +112,12 @@ class PostgresManualTest {
     void anOperatorWritesToAnEnforcedTableWhichStaysEnforced() throws IOException {
         owner.run("CREATE TABLE item AS SELECT text 'apple' AS sku, 10 AS units;"
                 + " SELECT fencing_guard_enforce('item', $$'item:' || sku$$)");
+        advance("item:apple", NOW);
 
         owner.run(ManualCommand.POSTGRES_WRITE_BY_HAND.text());
         owner.run(ManualCommand.POSTGRES_RESTOCK.text());
 
-        assertThat(owner.run("SELECT stock.units, item.units FROM stock, item")).isEqualTo("20|20");
+        assertThat(owner.run("SELECT units FROM item")).isEqualTo("30");
         assertThatThrownBy(() -> owner.run("DELETE FROM item")).hasMessageContaining("did not pass the guard");
     }
 

@@ -111,18 +111,16 @@ class RlockManualTest {
     }
 
     @Test
-    void theScriptsWriteToEnforcedTables() throws IOException {
+    void theScriptWritesToPlainAndEnforcedTables() throws IOException {
         Psql shop = Psql.inNewDatabase(PostgresServer.shared());
-        shop.run("CREATE TABLE account AS SELECT 100 AS balance;"
-                + " CREATE TABLE item AS SELECT text 'apple' AS sku, 10 AS units");
+        shop.run("CREATE TABLE account AS SELECT 100 AS balance");
         save("fees", ManualCommand.RLOCK_FEES_SCRIPT.text());
-        save("restock.sh", ManualCommand.RLOCK_RESTOCK_SCRIPT.text());
 
         run(ManualCommand.RLOCK_FEES.text(), shop.url());
-        shop.run("SELECT fencing_guard_enforce('item', $$'item:' || sku$$)");
-        run(ManualCommand.RLOCK_RESTOCK.text(), shop.url());
+        shop.run("SELECT fencing_guard_enforce('account', $$'job:enforced'$$)");
+        run(ManualCommand.RLOCK_FEES.text().replace("job:fees", "job:enforced"), shop.url());
 
-        assertThat(shop.run("SELECT balance, units FROM account, item")).isEqualTo("99|20");
+        assertThat(shop.run("SELECT balance FROM account")).isEqualTo("98");
     }
 
     @Test

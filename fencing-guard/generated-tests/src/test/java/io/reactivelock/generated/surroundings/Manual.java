@@ -9,10 +9,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The grants of the page for administrators, as its text has them. No login of a site gets another right. */
+/** Reads the grants from the database administration page. A site's users get no other privileges. */
 final class Manual {
-    private static final Path PAGE = Path.of("../../docs/database-administrators.md");
-    private static final Pattern SECTION = Pattern.compile("(?ms)^## Which rights it needs$(.*?)^## ");
+    private static final Path PAGE = Path.of("../../docs/fence-operations.md");
+    private static final Pattern SECTION = Pattern.compile("(?ms)^## Privileges$(.*?)^## ");
     private static final Pattern BLOCK = Pattern.compile("(?ms)^```\\w+$(.*?)^```$");
 
     private Manual() {}
@@ -42,7 +42,7 @@ final class Manual {
         try {
             Matcher section = SECTION.matcher(Files.readString(PAGE));
             if (!section.find()) {
-                throw new IllegalStateException(PAGE + " has no section on rights");
+                throw new IllegalStateException(PAGE + " has no section on privileges");
             }
             return section.group(1);
         } catch (IOException e) {

@@ -54,7 +54,7 @@ class TablesTest {
 
     @Test
     void artifactsMatchTheBom() {
-        String table = Pages.read(DOCS.resolve("artifacts.md")).replaceAll("(?s).*\\| reader who|\n## .*", "");
+        String table = Pages.read(DOCS.resolve("supported.md")).replaceAll("(?s).*\\| Purpose|\n## .*", "");
         String bom = Pages.read(Pages.ROOT.resolve("reactive-lock/bom/pom.xml"))
                 .replaceAll("(?s).*<dependencyManagement>|</dependencyManagement>.*", "");
 
@@ -72,15 +72,15 @@ class TablesTest {
                 .map(line -> List.of(line.substring(2).split(" \\| ", -1)))
                 .collect(toMap(cells -> cells.get(0).replaceAll("\\[`|`].*", ""), cells -> cells.subList(1, 8)));
 
-        assertThat(rows.remove("store"))
+        assertThat(rows.remove("Store"))
                 .containsExactly(
-                        "queue",
-                        "permits",
-                        "notes",
-                        "listing",
-                        "revocation",
-                        "loss signal",
-                        "failover can grant twice");
+                        "Queue",
+                        "Permits",
+                        "Notes",
+                        "Listing",
+                        "Revocation",
+                        "Loss signal",
+                        "Failover can grant twice");
         assertThat(rows).containsOnlyKeys(stores());
         rows.forEach((store, cells) -> assertThat(cells).as(store).isEqualTo(features(backend(store))));
     }

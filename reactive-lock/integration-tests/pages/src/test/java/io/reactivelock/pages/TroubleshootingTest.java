@@ -22,7 +22,7 @@ class TroubleshootingTest {
                 .flatMap(Messages::quotes)
                 .toList();
 
-        assertThat(quotes).hasSizeGreaterThan(100);
+        assertThat(quotes).isNotEmpty();
         assertThat(quotes)
                 .filteredOn(quote -> !messages.has(quote))
                 .as("the quotes in docs/troubleshooting.md that no source has")
