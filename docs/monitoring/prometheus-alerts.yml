@@ -34,8 +34,9 @@ groups:
             max_hold - the work exceeded its maximum hold time.
 
       # The data is safe. Without the guard, this write could have caused a lost update.
+      # The second term finds a counter that was already above 0 at its first scrape, which increase() misses.
       - alert: FencingGuardStaleWrite
-        expr: sum by (job, resource) (increase(fencing_guard_stale_total[10m])) > 0
+        expr: sum by (job, resource) (increase(fencing_guard_stale_total[10m])) > 0 or sum by (job, resource) (fencing_guard_stale_total unless last_over_time(fencing_guard_stale_total[1d] offset 10m)) > 0
         labels:
           severity: critical
         annotations:

@@ -46,13 +46,15 @@ public final class FencingGuardMetrics implements FencingGuardObserver {
     }
 
     /**
-     * Creates an observer that tags meters with the prefix of the resource name.
+     * Creates an observer that tags meters with the prefix of the resource name. After 1,000 prefixes, it tags new ones
+     * as {@code other}.
      *
      * @param registry the registry for the meters
      * @return the observer
      */
     public static FencingGuardMetrics create(MeterRegistry registry) {
-        return new FencingGuardMetrics(registry, LockRequest::groupOf);
+        GroupLimit groups = new GroupLimit();
+        return new FencingGuardMetrics(registry, resource -> groups.tag(LockRequest.groupOf(resource)));
     }
 
     /**

@@ -12,6 +12,7 @@ final class LockInstrumentation {
     private final ObservationRegistry registry;
     private final NamedConvention acquire;
     private final NamedConvention hold;
+    private final GroupLimit groups = new GroupLimit();
 
     LockInstrumentation(ObservationRegistry registry, LockObservationConvention convention) {
         this.registry = registry;
@@ -27,7 +28,8 @@ final class LockInstrumentation {
      * @param parent the parent, or null for this thread's current observation
      */
     QuietObservation acquire(LockRequest request, @Nullable ObservationView parent) {
-        LockObservationContext context = new LockObservationContext(LockObservationDocumentation.ACQUIRE, request);
+        LockObservationContext context =
+                new LockObservationContext(LockObservationDocumentation.ACQUIRE, request, groups.tag(request.group()));
         context.setParentObservation(parent);
         return QuietObservation.start(context, () -> create(acquire, context));
     }
@@ -37,7 +39,8 @@ final class LockInstrumentation {
      *     ignored
      */
     QuietObservation hold(LockRequest request, FencingToken token, @Nullable ObservationView parent) {
-        LockObservationContext context = new LockObservationContext(LockObservationDocumentation.HOLD, request);
+        LockObservationContext context =
+                new LockObservationContext(LockObservationDocumentation.HOLD, request, groups.tag(request.group()));
         context.setToken(token);
         return QuietObservation.start(context, () -> {
             Observation created = create(hold, context);

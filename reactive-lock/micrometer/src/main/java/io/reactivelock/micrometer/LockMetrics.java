@@ -6,11 +6,13 @@ import io.micrometer.core.instrument.Timer;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockObserver;
+import io.reactivelock.LockRequest;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LockMetrics implements LockObserver {
     private final Meters meters;
-    private final TagValue tagValue;
+
+    /** Maps a lock's group and name to the value of the {@code lock} tag. */
+    private final BinaryOperator<String> tagValue;
+
     private final Map<String, LockMeters> byTag = new ConcurrentHashMap<>();
     private final Counter renewed;
     private final Counter renewalsLost;
@@ -33,37 +38,7 @@ public final class LockMetrics implements LockObserver {
     /** Dropped leases that have not ended yet, by identity. Usually empty. */
     private final Set<Lease> dropped = ConcurrentHashMap.newKeySet();
 
-    /** Source of the {@code lock} tag's value. */
-    private enum TagValue {
-        GROUP {
-            @Override
-            String of(Acquire acquire) {
-                return acquire.group();
-            }
-
-            @Override
-            String of(Lease lease) {
-                return lease.group();
-            }
-        },
-        NAME {
-            @Override
-            String of(Acquire acquire) {
-                return acquire.name();
-            }
-
-            @Override
-            String of(Lease lease) {
-                return lease.name();
-            }
-        };
-
-        abstract String of(Acquire acquire);
-
-        abstract String of(Lease lease);
-    }
-
-    private LockMetrics(MeterRegistry registry, TagValue tagValue) {
+    private LockMetrics(MeterRegistry registry, BinaryOperator<String> tagValue) {
         meters = new Meters(Objects.requireNonNull(registry, "registry"));
         this.tagValue = tagValue;
         renewed = meters.counter(LockMeterDocumentation.RENEWALS, "renewed");
@@ -73,13 +48,15 @@ public final class LockMetrics implements LockObserver {
     }
 
     /**
-     * Creates an observer that tags meters with the lock's {@link io.reactivelock.LockRequest#group}.
+     * Creates an observer that tags meters with the lock's {@link LockRequest#group}. After 1,000 groups, it tags new
+     * ones as {@code other}.
      *
      * @param registry the registry for the meters
      * @return the observer
      */
     public static LockMetrics create(MeterRegistry registry) {
-        return new LockMetrics(registry, TagValue.GROUP);
+        GroupLimit groups = new GroupLimit();
+        return new LockMetrics(registry, (group, name) -> groups.tag(group));
     }
 
     /**
@@ -90,20 +67,30 @@ public final class LockMetrics implements LockObserver {
      * @return the observer
      */
     public static LockMetrics withLockNames(MeterRegistry registry) {
-        return new LockMetrics(registry, TagValue.NAME);
+        return new LockMetrics(registry, (group, name) -> name);
     }
 
     private LockMeters of(Acquire acquire) {
-        return of(tagValue.of(acquire));
+        return of(acquire.group(), acquire.name());
     }
 
     private LockMeters of(Lease lease) {
-        return of(tagValue.of(lease));
+        return of(lease.group(), lease.name());
     }
 
-    private LockMeters of(String lock) {
+    private LockMeters of(String group, String name) {
+        String lock = tagValue.apply(group, name);
         LockMeters known = byTag.get(lock); // avoids the lock that computeIfAbsent may take
-        return known != null ? known : byTag.computeIfAbsent(lock, unseen -> new LockMeters(meters, unseen));
+        return known != null ? known : byTag.computeIfAbsent(lock, unseen -> register(unseen, name));
+    }
+
+    /**
+     * Also registers the guard's counter of stale writes, so that the first one shows as an increase. If the grant
+     * advances the fence, the guard reports nothing before that write.
+     */
+    private LockMeters register(String lock, String name) {
+        meters.counter(LockMeterDocumentation.GUARD_STALE, LockRequest.groupOf(name));
+        return new LockMeters(meters, lock);
     }
 
     @Override

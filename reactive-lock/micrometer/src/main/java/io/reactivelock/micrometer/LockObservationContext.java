@@ -12,12 +12,14 @@ public final class LockObservationContext extends Observation.Context {
 
     private final LockObservationDocumentation observed;
     private final LockRequest request;
+    private final String groupTag;
     private volatile String outcome = UNKNOWN;
     private volatile @Nullable FencingToken token;
 
-    LockObservationContext(LockObservationDocumentation observed, LockRequest request) {
+    LockObservationContext(LockObservationDocumentation observed, LockRequest request, String groupTag) {
         this.observed = observed;
         this.request = request;
+        this.groupTag = groupTag;
     }
 
     /** {@return the kind of observation: acquire or hold} */
@@ -38,6 +40,10 @@ public final class LockObservationContext extends Observation.Context {
     /** {@return the fencing token, or null until the lock is granted} */
     public @Nullable FencingToken getToken() {
         return token;
+    }
+
+    String groupTag() {
+        return groupTag;
     }
 
     void setOutcome(String value) {

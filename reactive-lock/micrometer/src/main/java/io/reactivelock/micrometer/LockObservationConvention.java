@@ -31,7 +31,7 @@ public interface LockObservationConvention extends ObservationConvention<LockObs
     /** Returns {@code acquire} or {@code hold}, followed by the lock's group. */
     @Override
     default @Nullable String getContextualName(LockObservationContext context) {
-        String group = context.getRequest().group();
+        String group = context.groupTag();
         return switch (context.getObserved()) {
             case ACQUIRE -> "acquire " + group;
             case HOLD -> "hold " + group;
@@ -40,8 +40,7 @@ public interface LockObservationConvention extends ObservationConvention<LockObs
 
     @Override
     default KeyValues getLowCardinalityKeyValues(LockObservationContext context) {
-        return KeyValues.of(
-                LowKey.LOCK.withValue(context.getRequest().group()), LowKey.OUTCOME.withValue(context.getOutcome()));
+        return KeyValues.of(LowKey.LOCK.withValue(context.groupTag()), LowKey.OUTCOME.withValue(context.getOutcome()));
     }
 
     @Override

@@ -213,4 +213,12 @@ class LockMetricsTest {
 
         assertThat(registry.getMeters()).hasSize(meters);
     }
+
+    @Test
+    void registersTheStaleWriteCounterBeforeTheFirstRejection() {
+        locks.acquire(REQUEST.group("payments")).subscribe(leases::add);
+        time.advanceTime();
+
+        assertThat(count("fencing.guard.stale", "resource", "order")).isZero();
+    }
 }
