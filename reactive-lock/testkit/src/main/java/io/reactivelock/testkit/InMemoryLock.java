@@ -187,9 +187,10 @@ final class InMemoryLock {
         return ended;
     }
 
-    long steal(AcquireCommand thief, long now) {
+    long steal(String name, Holder thief, Duration leaseTime, long now) {
         held.clear();
-        return take(thief, thief.leaseTime(), now, null).token();
+        AcquireCommand all = new AcquireCommand(name, thief, leaseTime, 0, 1, new Permits(limit, limit));
+        return take(all, leaseTime, now, null).token();
     }
 
     /** Returns the current holders, oldest first. */

@@ -36,6 +36,9 @@ import reactor.core.scheduler.Schedulers;
  * {@code VirtualTimeScheduler} to control the time. Replies arrive synchronously, during {@code subscribe}. Waiters are
  * served first come, first served. A release hands the lock to the next waiter, which must renew it within one second.
  *
+ * <p>{@link #expire}, {@link #endLease} and {@link #steal} also apply to held permits and read/write locks, where they
+ * affect every holder of the name. Queries such as {@link #heldBy} describe exclusive locks only.
+ *
  * <p>Several clients can share one instance, as processes share a server. Thread-safe.
  *
  * <pre>{@code
@@ -254,7 +257,7 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
      * @param name the lock name
      */
     public void expire(String name) {
-        locks.with(name, lock -> {
+        serverOf(name).locks.with(name, lock -> {
             lock.expire(now());
             return true;
         });
@@ -267,8 +270,9 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
      * @param name the lock name
      */
     public void endLease(String name) {
-        Set<Holder> ended = locks.with(name, lock -> lock.end(now()));
-        ended.forEach(holder -> lossListeners.forEach(listener -> listener.next(holder)));
+        InMemoryLockBackend server = serverOf(name);
+        Set<Holder> ended = server.locks.with(name, lock -> lock.end(now()));
+        ended.forEach(holder -> server.lossListeners.forEach(listener -> listener.next(holder)));
     }
 
     /**
@@ -279,8 +283,13 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
      */
     public long steal(String name) {
         ThreadLocalRandom random = ThreadLocalRandom.current();
-        AcquireCommand thief = new AcquireCommand(name, new Holder(random.nextLong(), random.nextLong()), THEFT, 0, 1);
-        return locks.with(name, lock -> lock.steal(thief, now()));
+        Holder thief = new Holder(random.nextLong(), random.nextLong());
+        return serverOf(name).locks.with(name, lock -> lock.steal(name, thief, THEFT, now()));
+    }
+
+    /** Returns the server of the permits if only permits of this name are held, and otherwise this server. */
+    private InMemoryLockBackend serverOf(String name) {
+        return permits != null && heldBy(name).isEmpty() && permits.heldBy(name).isPresent() ? permits : this;
     }
 
     /** Drops all locks, queues, notes and token counters, like a restart of a server without persistence. */

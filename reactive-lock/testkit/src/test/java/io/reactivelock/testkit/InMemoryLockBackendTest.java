@@ -4,6 +4,10 @@ import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Granted;
 import java.time.Duration;
@@ -12,6 +16,8 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -104,5 +110,30 @@ class InMemoryLockBackendTest {
                 .ofType(Granted.class)
                 .block();
         return Objects.requireNonNull(granted).token();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"expire", "endLease", "steal"})
+    void endsTheLeasesOfAllPermits(String method) {
+        LockClient locks =
+                LockClient.create(server, LockClientOptions.defaults().scheduler(scheduler));
+        LockRequest permit = LockRequest.of(NAME).leaseTime(LEASE).permits(1, 3);
+        List<Lease> leases = new ArrayList<>();
+        locks.acquire(permit).repeat(1).subscribe(leases::add);
+        scheduler.advanceTime();
+
+        switch (method) {
+            case "expire" -> server.expire(NAME);
+            case "endLease" -> server.endLease(NAME);
+            default -> server.steal(NAME);
+        }
+        scheduler.advanceTimeBy(method.equals("endLease") ? Duration.ZERO : LEASE);
+
+        assertThat(leases).hasSize(2).noneMatch(Lease::isValid);
+        locks.tryAcquire(permit).subscribe(leases::add);
+        scheduler.advanceTime();
+        assertThat(leases).hasSize(method.equals("steal") ? 2 : 3);
+        locks.close().subscribe();
+        scheduler.advanceTime();
     }
 }
