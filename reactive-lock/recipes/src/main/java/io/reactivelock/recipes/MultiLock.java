@@ -8,11 +8,14 @@ import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.reactivestreams.Subscription;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -98,8 +101,12 @@ public final class MultiLock {
         Scheduler clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
         return locks.<T>withLock(
                         terms.name(names.get(0)),
-                        lease -> Mono.deferContextual(
-                                context -> withNext(locks, List.of(lease), context.get(Deadline.class), work)))
+                        lease -> Mono.deferContextual(context -> withNext(
+                                locks,
+                                List.of(lease),
+                                context.get(Deadline.class),
+                                new ConcurrentSkipListMap<>(),
+                                work)))
                 .contextWrite(context -> context.put(Deadline.class, Deadline.after(terms.waitTime(), clock)));
     }
 
@@ -107,6 +114,7 @@ public final class MultiLock {
             LockClient locks,
             List<Lease> held,
             Deadline deadline,
+            NavigableMap<Integer, Subscription> callsByDepth,
             Function<? super HeldLocks, ? extends Mono<? extends T>> work) {
         if (held.size() == names.size()) {
             return Flux.fromIterable(held)
@@ -114,7 +122,16 @@ public final class MultiLock {
                     .then(Mono.defer(() -> work.apply(new HeldLocks(held))));
         }
         LockRequest next = terms.name(names.get(held.size())).waitTime(deadline.left());
-        return locks.withLock(next, lease -> withNext(locks, with(held, lease), deadline, work));
+        return locks.<T>withLock(next, lease -> withNext(locks, with(held, lease), deadline, callsByDepth, work))
+                .doOnSubscribe(call -> callsByDepth.put(held.size(), call))
+                .doOnCancel(() -> cancelInnermostFirst(callsByDepth.tailMap(held.size(), false)));
+    }
+
+    /** Cancels nested calls in a loop, because one signal that passed through all of them could overflow the stack. */
+    private static void cancelInnermostFirst(NavigableMap<Integer, Subscription> calls) {
+        for (var call = calls.pollLastEntry(); call != null; call = calls.pollLastEntry()) {
+            call.getValue().cancel();
+        }
     }
 
     private static List<Lease> with(List<Lease> held, Lease next) {
