@@ -9,8 +9,8 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Properties of the {@code locks} endpoint.
  *
  * @param showValues When to show unmasked lock names.
- * @param roles Roles that may see lock names if 'show-values' is 'when-authorized'. If empty, all authenticated users
- *     may.
+ * @param roles Roles that may revoke locks, and that may see lock names if 'show-values' is 'when-authorized'. If
+ *     empty, no role is required.
  * @param allowRevoke Whether the web page may revoke locks. Also requires unrestricted access to the endpoint.
  */
 @ConfigurationProperties("management.endpoint.locks")

@@ -11,6 +11,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
+import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ApplicationListener;
 import org.springframework.context.event.ContextClosedEvent;
@@ -91,9 +92,11 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
     }
 
     Mono<PageReply> respond(PageRequest request, SecurityContext caller, @Nullable Csrf csrf) {
-        PageViewer viewer = mayRevoke
+        boolean isAuthorized = properties.roles().isEmpty() || Show.WHEN_AUTHORIZED.isShown(caller, properties.roles());
+        PageViewer viewer = mayRevoke && isAuthorized
                 ? reader(caller).revokingAs(operator(caller))
-                : reader(caller).hint(HINT);
+                : reader(caller)
+                        .hint(mayRevoke ? "Revocation requires a role in management.endpoint.locks.roles." : HINT);
         if (csrf != null) {
             viewer = viewer.csrf(csrf.header(), csrf.token());
         }

@@ -331,6 +331,35 @@ class LocksPageTest {
                 });
     }
 
+    @Test
+    @DisplayName("revokes only for the configured roles, even if everyone may see the names")
+    void revokesOnlyForTheConfiguredRoles() {
+        String[] properties = {EXPOSED, SHOWN, UNRESTRICTED, ALLOWED, "management.endpoint.locks.roles=OPS"};
+        webFlux.withPropertyValues(properties).run(context -> {
+            assertThat(post(context, revocation(acquire(context, "item:1")))).isEqualTo(403);
+            lookUp(context, "item:1").isOk();
+        });
+        new WebApplicationContextRunner()
+                .withConfiguration(ACTUATOR)
+                .withUserConfiguration(Mvc.class)
+                .withBean(LockBackend.class, InMemoryLockBackend::create)
+                .withPropertyValues(properties)
+                .run(context -> {
+                    var post = MockMvcTester.from(context)
+                            .post()
+                            .uri(PATH)
+                            .contentType(MediaType.APPLICATION_JSON)
+                            .content(revocation(acquire(context, "item:1")));
+                    assertThat(post.exchange()).hasStatus(403);
+                    assertThat(post.principal(() -> "ann").exchange()).hasStatus(403);
+                    post.with(request -> {
+                        request.addUserRole("OPS");
+                        return request;
+                    });
+                    assertThat(post.exchange()).hasStatus(202);
+                });
+    }
+
     /** Reads a value that the document passes to its script. */
     static String setting(String html, String key) {
         Matcher value = Pattern.compile("\"" + key + "\":(\"[^\"]+\")").matcher(html);
