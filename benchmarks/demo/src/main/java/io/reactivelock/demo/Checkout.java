@@ -6,6 +6,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -34,18 +35,19 @@ final class Checkout {
      * Sells one unit, and retries transient failures. The sales log has one row per buyer, so a retry after a lost
      * reply does not sell twice.
      *
-     * @param lastInstant runs between the last validity check and the write
+     * @param lastInstant is applied to each write after the last validity check
      * @param rejected receives each rejection by the guard
      * @return true if a unit was sold, false if the item is sold out
      */
-    Mono<Boolean> buy(int item, int buyer, Runnable lastInstant, Consumer<StaleTokenException> rejected) {
+    Mono<Boolean> buy(
+            int item, int buyer, UnaryOperator<Mono<Boolean>> lastInstant, Consumer<StaleTokenException> rejected) {
         return Mono.defer(() -> attempt(item, buyer, lastInstant))
                 .doOnError(StaleTokenException.class, rejected)
                 .onErrorResume(R2dbcDataIntegrityViolationException.class, soldBefore -> Mono.just(true))
                 .retryWhen(AGAIN);
     }
 
-    private Mono<Boolean> attempt(int item, int buyer, Runnable lastInstant) {
+    private Mono<Boolean> attempt(int item, int buyer, UnaryOperator<Mono<Boolean>> lastInstant) {
         AtomicReference<@Nullable Mono<Boolean>> write = new AtomicReference<>();
         return exclusion
                 .<Boolean>hold(
@@ -74,13 +76,17 @@ final class Checkout {
      * the two steps nor abort the write.
      */
     private Mono<Boolean> write(
-            Exclusion.ExclusiveSale turn, int item, int buyer, StockTable.Stock read, Runnable lastInstant) {
+            Exclusion.ExclusiveSale turn,
+            int item,
+            int buyer,
+            StockTable.Stock read,
+            UnaryOperator<Mono<Boolean>> lastInstant) {
         Mono<Boolean> write = Mono.defer(() -> {
                     if (!turn.isValid()) {
                         return Mono.error(new DemoFailures.LeaseEnded());
                     }
-                    lastInstant.run();
-                    return turn.write(connection -> stock.sell(connection, item, buyer, read, turn.token()));
+                    return lastInstant.apply(Mono.defer(
+                            () -> turn.write(connection -> stock.sell(connection, item, buyer, read, turn.token()))));
                 })
                 .doOnError(StaleTokenException.class, stale -> counters.staleWriteRejected())
                 .subscribeOn(tills);

@@ -31,12 +31,9 @@ record DemoReport(@Nullable String locks, String database, List<ModeResult> mode
             new Line("stale writes attempted", result -> count(result.staleWritesAttempted())),
             new Line("  rejected", result -> count(result.staleWritesRejected())),
             new Line("  accepted", result -> count(result.staleWritesAccepted())),
-            new Line("acquire p50", result -> millis(result.acquireP50Millis())),
-            new Line("acquire p99", result -> millis(result.acquireP99Millis())),
             new Line("hand-offs", locked(ModeResult::handOffs)),
             new Line("renewals", locked(ModeResult::renewals)),
             new Line("leases lost", locked(ModeResult::leasesLost)),
-            new Line("  max. detection delay", result -> millis(result.lossNoticedAfterMillis())),
             new Line("time", result -> String.format(Locale.ROOT, "%.1f s", result.millis() / 1_000.0)));
 
     /** Returns {@code locks} under its deprecated JSON key, which existing scripts read. */
@@ -126,9 +123,5 @@ record DemoReport(@Nullable String locks, String database, List<ModeResult> mode
 
     private static String count(long value) {
         return Long.toString(value);
-    }
-
-    private static String millis(@Nullable Double value) {
-        return value == null ? "-" : String.format(Locale.ROOT, "%.1f ms", value);
     }
 }

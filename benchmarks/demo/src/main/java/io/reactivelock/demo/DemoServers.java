@@ -128,7 +128,8 @@ record DemoServers(
     }
 
     private static Server embeddedRedis(Resources resources) {
-        RedisServer server = resources.open(() -> start("Redis", "use your own with --redis", RedisServer::start));
+        RedisServer server = resources.open(
+                () -> start("Redis", "to use a running server, pass --redis=redis://HOST:6379", RedisServer::start));
         return new Server(server.uri(), server.description(), false);
     }
 
@@ -187,8 +188,10 @@ record DemoServers(
     }
 
     private static Server embeddedPostgres(Resources resources) {
-        PostgresServer server =
-                resources.open(() -> start("PostgreSQL", "use your own with --postgres", PostgresServer::start));
+        PostgresServer server = resources.open(() -> start(
+                "PostgreSQL",
+                "to use a running server, pass --postgres=r2dbc:postgresql://USER:PASSWORD@HOST/DATABASE",
+                PostgresServer::start));
         return new Server(server.r2dbcUrl(), server.description(), false);
     }
 

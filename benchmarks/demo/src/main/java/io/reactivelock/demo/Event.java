@@ -10,6 +10,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
     @JsonSubTypes.Type(value = Event.Sold.class, name = "sold"),
     @JsonSubTypes.Type(value = Event.Rejected.class, name = "rejected"),
     @JsonSubTypes.Type(value = Event.Stopping.class, name = "stopping"),
+    @JsonSubTypes.Type(value = Event.LateWrite.class, name = "late-write"),
     @JsonSubTypes.Type(value = Event.Closed.class, name = "closed"),
     @JsonSubTypes.Type(value = Event.Failed.class, name = "failed")
 })
@@ -35,6 +36,13 @@ sealed interface Event {
 
     /** A notice that the worker is about to pause itself. */
     record Stopping(long id) implements Event {}
+
+    /**
+     * The result of the write that the worker sent after its pause.
+     *
+     * @param outcome the end of the sentence "the late write ..."
+     */
+    record LateWrite(long id, String outcome) implements Event {}
 
     /**
      * The reply to {@link Command.Close}.

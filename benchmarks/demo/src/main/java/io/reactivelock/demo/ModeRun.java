@@ -94,8 +94,7 @@ final class ModeRun {
                 Mono.delay(plan.pause().multipliedBy(PATIENCE)).then());
         Mono<Void> resume = stop.asMono()
                 .delayUntil(ready -> Mono.when(Mono.delay(plan.pause()), overtaken))
-                .flatMap(ready -> ready)
-                .doOnSuccess(done -> progress.resumed());
+                .flatMap(ready -> ready);
         return Mono.when(own, stop.asMono().thenMany(rivals), resume);
     }
 
@@ -105,6 +104,8 @@ final class ModeRun {
             if (event instanceof Event.Sold sold) {
                 acknowledged.add(sold.buyer());
                 progress.sold(acknowledged.size());
+            } else if (event instanceof Event.LateWrite write) {
+                progress.lateWrite(write.outcome());
             }
         });
     }

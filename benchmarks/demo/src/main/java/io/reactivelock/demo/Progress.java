@@ -40,9 +40,14 @@ final class Progress {
         show();
     }
 
-    synchronized void resumed() {
-        state = "pause " + pauses + " is over, the process sends its write";
+    /** Prints the outcome on a line that later updates do not overwrite. */
+    synchronized void lateWrite(String outcome) {
+        state = "pause " + pauses + ": the late write " + outcome;
         show();
+        if (terminal) {
+            out.println();
+        }
+        state = "selling";
     }
 
     synchronized void end(ModeResult result) {

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import reactor.core.publisher.Mono;
 
 /** A task that pauses this process once with SIGSTOP. All threads stop, including the renewal thread. */
-final class SelfStop implements Runnable {
+final class SelfStop {
     private final Runnable announcement;
     private final AtomicBoolean used = new AtomicBoolean();
     private final CompletableFuture<Process> signal = new CompletableFuture<>();
@@ -23,10 +23,10 @@ final class SelfStop implements Runnable {
         this.announcement = announcement;
     }
 
-    @Override
-    public void run() {
+    /** Pauses the process on the first call, and returns whether this call has paused it. */
+    boolean pauseOnce() {
         if (!used.compareAndSet(false, true)) {
-            return;
+            return false;
         }
         announcement.run();
         try {
@@ -35,6 +35,7 @@ final class SelfStop implements Runnable {
                     .start());
             // The signal takes effect with a delay, so wait for the parent's resume command.
             resumed.await();
+            return true;
         } catch (IOException e) {
             throw new UncheckedIOException("cannot pause this process", e);
         } catch (InterruptedException e) {

@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -114,17 +115,26 @@ final class Session {
 
     Mono<Void> sell(Command.Sell command, Consumer<Event> events) {
         return Mono.defer(() -> {
-            Runnable lastInstant = () -> {};
+            UnaryOperator<Mono<Boolean>> lastInstant = UnaryOperator.identity();
             if (command.stops()) {
                 SelfStop selfStop = new SelfStop(() -> events.accept(new Event.Stopping(command.id())));
                 stop.set(selfStop);
-                lastInstant = selfStop;
+                Consumer<String> report = outcome -> events.accept(new Event.LateWrite(command.id(), outcome));
+                lastInstant = write -> selfStop.pauseOnce() ? reported(write, report) : write;
             }
             return sell(command, events, lastInstant);
         });
     }
 
-    private Mono<Void> sell(Command.Sell command, Consumer<Event> events, Runnable lastInstant) {
+    private static Mono<Boolean> reported(Mono<Boolean> write, Consumer<String> report) {
+        return write.doOnSuccess(written -> report.accept("was ACCEPTED"))
+                .doOnError(failure -> report.accept(
+                        failure instanceof StaleTokenException
+                                ? "was REJECTED by the guard"
+                                : "failed: " + DemoFailures.reason(failure)));
+    }
+
+    private Mono<Void> sell(Command.Sell command, Consumer<Event> events, UnaryOperator<Mono<Boolean>> lastInstant) {
         Consumer<StaleTokenException> rejected =
                 stale -> events.accept(new Event.Rejected(command.id(), DemoFailures.sentence(stale)));
         return Flux.fromIterable(command.buyers())

@@ -44,7 +44,7 @@ class DemoReportTest {
                 .anyMatch(line -> line.matches("\\|\\s*\\|\\s+no lock \\|\\s+lock only \\|\\s+lock \\+ guard \\|"))
                 .anyMatch(line -> line.matches("\\| oversold\\s+\\|\\s+400 \\|\\s+40 \\|\\s+0 \\|"))
                 .anyMatch(line -> line.matches("\\|   rejected\\s+\\|\\s+0 \\|\\s+0 \\|\\s+3 \\|"))
-                .anyMatch(line -> line.matches("\\| acquire p99\\s+\\|\\s+- \\|\\s+1600.5 ms \\|\\s+1.5 ms \\|"));
+                .noneMatch(line -> line.contains(" ms "));
     }
 
     @Test

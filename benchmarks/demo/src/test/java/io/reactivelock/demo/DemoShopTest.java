@@ -54,6 +54,11 @@ class DemoShopTest {
         assertThat(console.exitCode()).isZero();
         assertThat(console.out()).startsWith("Servers: Redis ").contains("PostgreSQL ", "no unit was sold twice.");
         assertThat(console.err()).contains("Watch the locks at http://", "is paused in the middle of a sale");
+        assertThat(console.err().lines().filter(line -> line.contains("the late write")))
+                .satisfiesExactly(
+                        line -> assertThat(line).startsWith("no lock").endsWith("was ACCEPTED"),
+                        line -> assertThat(line).startsWith("lock only").endsWith("was ACCEPTED"),
+                        line -> assertThat(line).startsWith("lock + guard").endsWith("was REJECTED by the guard"));
         assertThat(ProcessHandle.current().descendants().filter(DemoSurvivorsTest::isWorker))
                 .isEmpty();
     }
