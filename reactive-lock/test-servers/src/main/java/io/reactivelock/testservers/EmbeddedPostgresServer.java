@@ -7,6 +7,9 @@ import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -87,6 +90,23 @@ final class EmbeddedPostgresServer implements AutoCloseable {
             throw new IOException("PostgreSQL must listen on port " + port + ", but uses " + lines.get(3));
         }
         return Long.parseLong(lines.get(0));
+    }
+
+    /** Sets the superuser's password, and switches all users from trust to SCRAM authentication. */
+    void requirePassword(String password) {
+        try (Connection connection = server.getPostgresDatabase().getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("SET password_encryption = 'scram-sha-256'");
+            // Tests open thousands of connections. PostgreSQL 16 and newer can make the hash cheap.
+            statement.execute("SELECT set_config(name, '1', false) FROM pg_settings WHERE name = 'scram_iterations'");
+            statement.execute("ALTER ROLE " + USER + " PASSWORD " + statement.enquoteLiteral(password));
+            Path rules = data.resolve("pg_hba.conf");
+            // "md5" selects SCRAM for each role whose password is stored in that form.
+            Files.writeString(rules, Files.readString(rules).replace("trust", "md5"));
+            statement.execute("SELECT pg_reload_conf()");
+        } catch (IOException | SQLException e) {
+            throw new IllegalStateException("could not set the password of PostgreSQL on port " + port(), e);
+        }
     }
 
     int port() {

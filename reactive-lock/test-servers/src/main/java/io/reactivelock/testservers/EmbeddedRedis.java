@@ -11,6 +11,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import redis.embedded.RedisInstance;
 import redis.embedded.core.ExecutableProvider;
@@ -22,6 +24,11 @@ final class EmbeddedRedis implements AutoCloseable {
     private static final int BUS = 10_000;
     /** Runs a command with extra environment variables, without changing the process id. */
     private static final String ENV = "/usr/bin/env";
+
+    private static final Pattern VERSION = Pattern.compile("(\\S+) server v=(\\S+)");
+    private static final Pattern TOO_OLD = Pattern.compile("([1-5]|6\\.0)\\..*");
+    private static final String OWN_SERVER =
+            "Redis 6.2 or newer and set " + RedisServer.EXECUTABLE_VARIABLE + " to its executable";
 
     private static final String PID_FILE = "redis.pid";
     /** The data files of Redis. The second is a directory, used by Redis 7 and newer. */
@@ -83,8 +90,8 @@ final class EmbeddedRedis implements AutoCloseable {
             int port, List<String> configLines, BiFunction<String, String, RedisInstance> instance) throws IOException {
         Path directory = Files.createTempDirectory("reactive-lock-redis-");
         Path pidFile = directory.resolve(PID_FILE);
-        List<String> config =
-                new ArrayList<>(List.of("bind 127.0.0.1", "port " + port, "dir " + directory, "pidfile " + pidFile));
+        List<String> config = new ArrayList<>(
+                List.of("bind 127.0.0.1", "port " + port, "dir " + quoted(directory), "pidfile " + quoted(pidFile)));
         Path executable = executable(directory);
         String nameAndVersion = nameAndVersion(executable);
         // tests stall a server with DEBUG SLEEP; Redis 6 allows the command and rejects this setting
@@ -105,6 +112,10 @@ final class EmbeddedRedis implements AutoCloseable {
         }
     }
 
+    private static String quoted(Path path) {
+        return '"' + path.toString().replace("\\", "\\\\").replace("\"", "\\\"") + '"';
+    }
+
     private static ProcessHandle process(Path directory) throws IOException {
         long pid = Long.parseLong(Files.readString(directory.resolve(PID_FILE)).strip());
         return ProcessHandle.of(pid).orElseThrow(() -> new IOException("the Redis process has exited"));
@@ -122,8 +133,23 @@ final class EmbeddedRedis implements AutoCloseable {
     /**
      * Asks the executable, because the server may require a password. It prints {@code Redis server v=6.2.11 sha=...}.
      */
-    private static String nameAndVersion(Path executable) throws IOException {
-        return UnpackedExecutable.awaitRunnable(executable).replaceFirst("(?s)(\\S+) server v=(\\S+).*", "$1 $2");
+    static String nameAndVersion(Path executable) throws IOException {
+        String output;
+        try {
+            output = UnpackedExecutable.awaitRunnable(executable);
+        } catch (IOException e) {
+            output = String.valueOf(e.getMessage());
+        }
+        Matcher version = VERSION.matcher(output);
+        if (!version.find()) {
+            throw new IOException(
+                    "Redis cannot run (" + output.strip() + "). Install OpenSSL 3, which the bundled Redis"
+                            + " needs (apt install libssl3, or brew install openssl@3), or install " + OWN_SERVER);
+        }
+        if (TOO_OLD.matcher(version.group(2)).matches()) {
+            System.err.println("Redis " + version.group(2) + " is too old for locks. Install " + OWN_SERVER + ".");
+        }
+        return version.group(1) + " " + version.group(2);
     }
 
     String nameAndVersion() {

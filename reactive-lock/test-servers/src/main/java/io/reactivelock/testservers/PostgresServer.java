@@ -28,6 +28,9 @@ public final class PostgresServer implements AutoCloseable {
     private static final String IMAGE = "postgres:18-alpine";
     private static final String PASSWORD = "reactive-lock";
 
+    /** If this system property is true, the shared embedded server requires passwords, as the container does. */
+    private static final String SCRAM = "reactivelock.postgres.scram";
+
     /** Delayed tests run side by side, each with its own connections. */
     private static final Map<String, String> MANY_SESSIONS = Map.of("max_connections", "2000");
 
@@ -98,7 +101,7 @@ public final class PostgresServer implements AutoCloseable {
      */
     public static PostgresServer start(Map<String, String> settings) {
         EmbeddedPostgresServer embedded = EmbeddedPostgresServer.start(settings);
-        return embedded(embedded, embedded::close);
+        return embedded(embedded, EmbeddedPostgresServer.USER, embedded::close);
     }
 
     private static PostgresServer findOrStart() {
@@ -118,7 +121,13 @@ public final class PostgresServer implements AutoCloseable {
                             + ":" + container.getMappedPort(DEFAULT_PORT) + "/" + EmbeddedPostgresServer.USER);
             return new PostgresServer(uri, "container of " + IMAGE, null, () -> {});
         }
-        return embedded(EmbeddedPostgresServer.start(ReplyDelay.isSet() ? MANY_SESSIONS : Map.of()), () -> {});
+        EmbeddedPostgresServer server = EmbeddedPostgresServer.start(ReplyDelay.isSet() ? MANY_SESSIONS : Map.of());
+        String credentials = EmbeddedPostgresServer.USER;
+        if (Boolean.getBoolean(SCRAM)) {
+            server.requirePassword(PASSWORD);
+            credentials += ":" + PASSWORD;
+        }
+        return embedded(server, credentials, () -> {});
     }
 
     /** Wraps an existing server, which {@link #close()} leaves running. */
@@ -126,8 +135,8 @@ public final class PostgresServer implements AutoCloseable {
         return new PostgresServer(uri(url), "as named", null, () -> {});
     }
 
-    private static PostgresServer embedded(EmbeddedPostgresServer server, Runnable close) {
-        URI uri = uri("r2dbc:postgresql://" + EmbeddedPostgresServer.USER + "@127.0.0.1:" + server.port() + "/"
+    private static PostgresServer embedded(EmbeddedPostgresServer server, String credentials, Runnable close) {
+        URI uri = uri("r2dbc:postgresql://" + credentials + "@127.0.0.1:" + server.port() + "/"
                 + EmbeddedPostgresServer.USER);
         return new PostgresServer(uri, "embedded", server, close);
     }

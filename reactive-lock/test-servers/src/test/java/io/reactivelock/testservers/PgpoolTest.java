@@ -22,7 +22,8 @@ class PgpoolTest {
     @DisplayName("A killed Pgpool-II leaves no shared memory")
     void leavesNoSharedMemoryAfterAKill() throws IOException {
         assumeTrue(Pgpool.allowsNamespaces(), "this system forbids namespaces");
-        try (Pgpool pooler = Pgpool.start(PostgresServer.shared())) {
+        try (PostgresServer server = PostgresServer.start();
+                Pgpool pooler = Pgpool.start(server)) {
             String pid = Long.toString(pooler.process().pid());
             assertThat(Files.readString(Path.of("/proc", pid, "maps"))).contains("/SYSV");
 
