@@ -31,6 +31,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.Isolated;
 import reactor.test.util.TestLogger;
+import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** A schema of the previous release and a missing right cause a warning, and the guard works where it is safe. */
@@ -62,7 +63,9 @@ class SchemaGapsTest {
                 "CREATE PROCEDURE transfer() BEGIN START TRANSACTION; " + SALE
                         + "; INSERT INTO stock VALUES (1, 0); COMMIT; END",
                 "CREATE PROCEDURE sell() " + SALE);
-        Loggers.useCustomLoggers(name -> log);
+        // Drivers keep their first logger, and a TestLogger throws on a message that contains a percent sign.
+        Logger others = Loggers.getLogger("others");
+        Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") ? log : others);
     }
 
     @AfterEach

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Mono;
 import reactor.test.util.TestLogger;
+import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The check of the schema warns about each gap that only some programs meet, and its advice closes that gap. (E1) */
@@ -134,7 +135,8 @@ class SchemaWarningsTest extends EntryFixture {
     private static String warningsOf(ConnectionFactory connections, Function<R2dbcFencingGuard, Mono<Void>> call) {
         R2dbcFencingGuard guard = R2dbcFencingGuard.create(connections, PATIENT);
         TestLogger log = new TestLogger();
-        Loggers.useCustomLoggers(name -> name.endsWith(".InstalledSchema") ? log : new TestLogger());
+        Logger others = Loggers.getLogger("others");
+        Loggers.useCustomLoggers(name -> name.endsWith(".InstalledSchema") ? log : others);
         try {
             call.apply(guard).block(PATIENCE);
         } finally {

@@ -42,6 +42,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 import reactor.test.util.TestLogger;
+import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The conduct towards a server in trouble, which a scripted server plays: the test answers each request. */
@@ -55,7 +56,8 @@ class GuestTest {
     private final LeaseApi api;
 
     GuestTest() throws IOException {
-        Loggers.useCustomLoggers(name -> log);
+        Logger others = Loggers.getLogger("others");
+        Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") ? log : others);
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", requests::add);
         server.start();

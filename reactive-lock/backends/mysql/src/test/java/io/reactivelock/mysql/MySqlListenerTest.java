@@ -34,6 +34,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 import reactor.test.util.TestLogger;
+import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The rows that the listener reads, and its warning. */
@@ -115,7 +116,8 @@ class MySqlListenerTest {
         /** Receives three hand-offs, and returns the warnings of the log. */
         public static String warnings(String url) {
             TestLogger log = new TestLogger();
-            Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") ? log : new TestLogger());
+            Logger others = Loggers.getLogger("others");
+            Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") ? log : others);
             ConnectionFactory plain = ConnectionFactories.get(url);
             Mono<Connection> session = Mono.from(plain.create());
             Mono<Connection> shared = Mono.zip(session, session, MySqlDoorbellTest::alternating);
