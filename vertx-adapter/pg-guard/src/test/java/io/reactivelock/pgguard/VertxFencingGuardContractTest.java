@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
 /** The contracts on the PostgreSQL client. The contracts that concern SQL run with a hostile schema. */
-@Tag("nightly")
+@Tag("full")
 @Tag("delayed")
 class VertxFencingGuardContractTest {
     private static final VertxFencingMetrics METRICS = new VertxFencingMetrics();
@@ -57,6 +57,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class BulkAdvances extends BulkAdvanceContract.OnPostgres {
         BulkAdvances() {
             super(hostile);
@@ -64,6 +65,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class FencedOffTokens extends FenceOffContract.OnPostgres {
         FencedOffTokens() {
             super(hostile);
@@ -85,6 +87,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class OneTimeWrites extends WriteOnceContract<Database> {
         OneTimeWrites() {
             super(hostile);
@@ -99,6 +102,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Locks extends WithLockContract.OnPostgres {
         Locks() {
             super(plain);
@@ -113,6 +117,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Observers extends GuardObserverContract<Database> {
         Observers() {
             super(plain);
@@ -120,6 +125,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Borrows extends ConnectionsContract<Database> {
         Borrows() {
             super(plain);
@@ -127,6 +133,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Schemas extends VerifySchemaContract.OnPostgres {
         Schemas() {
             super(hostile);
@@ -134,6 +141,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Silences extends SilenceContract<Database> {
         Silences() {
             super(plain);
@@ -141,6 +149,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Faults extends FaultsContract.OnPostgres {
         Faults() {
             super(plain);
@@ -148,6 +157,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Outcomes extends OutcomesContract.OnPostgres {
         Outcomes() {
             super(plain);
@@ -155,6 +165,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class FencesInRows extends RowFenceContract.OnPostgres {
         FencesInRows() {
             super(hostile);
@@ -169,6 +180,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class ForeignTransactions extends ForeignTransactionContract<Database> {
         ForeignTransactions() {
             super(plain);
@@ -176,6 +188,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class LateWork extends LateWorkContract<Database> {
         LateWork() {
             super(plain);
@@ -183,6 +196,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class OneTimeOperations extends RunOnceContract<Database> {
         OneTimeOperations() {
             super(plain);
@@ -190,6 +204,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Races extends RaceContract<Database> {
         Races() {
             super(plain);
@@ -197,6 +212,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class RoundTrips extends RoundTripContract<Database> {
         RoundTrips() {
             super(plain, new Limits(1, 1, 3, 3, 3));
@@ -204,6 +220,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Upgrades extends GuardUpgradeContract {
         Upgrades() {
             super(plain);
@@ -211,6 +228,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Standbys extends DurabilityContract {
         Standbys() {
             super(plain);
@@ -218,6 +236,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Failovers extends FailoverContract {
         Failovers() {
             super(plain);
@@ -225,6 +244,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class FenceRows extends FenceRowsContract {
         FenceRows() {
             super(plain);
@@ -232,6 +252,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class SchemaRights extends SchemaRightsContract {
         SchemaRights() {
             super(plain);
@@ -239,6 +260,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class VertxFeatures extends VertxContract<Database> {
         VertxFeatures() {
             super(plain);
@@ -246,6 +268,7 @@ class VertxFencingGuardContractTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Handles extends VertxHandleContract<Database> {
         Handles() {
             super(plain);

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 
 /** The contracts on PostgreSQL's JDBC driver. The contracts that concern SQL run with a hostile schema. */
-@Tag("nightly")
+@Tag("full")
 @Tag("delayed")
 class PostgresGuardTest {
     private final GuardPair<Database> plain = new GuardPair<>(Database.shared(), Driver.POSTGRESQL::subject);
@@ -56,6 +56,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class BulkAdvances extends BulkAdvanceContract.OnPostgres {
         BulkAdvances() {
             super(hostile);
@@ -63,6 +64,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class FencedOffTokens extends FenceOffContract.OnPostgres {
         FencedOffTokens() {
             super(hostile);
@@ -84,6 +86,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class OneTimeWrites extends WriteOnceContract<Database> {
         OneTimeWrites() {
             super(hostile);
@@ -98,6 +101,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     @EnabledIf(value = "io.reactivelock.fencing.jdbc.PostgresGuardTest#hasTime", disabledReason = "takes too long")
     class Locks extends WithLockContract.OnPostgres {
         Locks() {
@@ -106,6 +110,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Observers extends GuardObserverContract<Database> {
         Observers() {
             super(plain);
@@ -113,6 +118,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Borrows extends ConnectionsContract<Database> {
         Borrows() {
             super(plain);
@@ -120,6 +126,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Schemas extends VerifySchemaContract.OnPostgres {
         Schemas() {
             super(hostile);
@@ -127,6 +134,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Silences extends SilenceContract<Database> {
         Silences() {
             super(plain);
@@ -134,6 +142,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Faults extends FaultsContract.OnPostgres {
         Faults() {
             super(plain);
@@ -141,6 +150,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Outcomes extends OutcomesContract.OnPostgres {
         Outcomes() {
             super(plain);
@@ -148,6 +158,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class FencesInRows extends RowFenceContract.OnPostgres {
         FencesInRows() {
             super(hostile);
@@ -162,6 +173,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class ForeignTransactions extends ForeignTransactionContract<Database> {
         ForeignTransactions() {
             super(plain);
@@ -169,6 +181,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class LateWork extends LateWorkContract<Database> {
         LateWork() {
             super(plain);
@@ -176,6 +189,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class OneTimeOperations extends RunOnceContract<Database> {
         OneTimeOperations() {
             super(plain);
@@ -183,6 +197,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
     class Races extends RaceContract<Database> {
         Races() {
@@ -191,6 +206,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class RoundTrips extends RoundTripContract<Database> {
         RoundTrips() {
             super(plain, new Limits(1, 1, 3, 3, 4));
@@ -198,6 +214,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Upgrades extends GuardUpgradeContract {
         Upgrades() {
             super(plain);
@@ -205,6 +222,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
     class Standbys extends DurabilityContract {
         Standbys() {
@@ -213,6 +231,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     @EnabledIfSystemProperty(named = "reactivelock.long", matches = "true", disabledReason = "takes too long")
     class Failovers extends FailoverContract {
         Failovers() {
@@ -221,6 +240,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class FenceRows extends FenceRowsContract {
         FenceRows() {
             super(plain);
@@ -228,6 +248,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class SchemaRights extends SchemaRightsContract {
         SchemaRights() {
             super(plain);
@@ -235,6 +256,7 @@ class PostgresGuardTest {
     }
 
     @Nested
+    @Tag("nightly")
     class Handles extends HandleContract<Database> {
         Handles() {
             super(plain);

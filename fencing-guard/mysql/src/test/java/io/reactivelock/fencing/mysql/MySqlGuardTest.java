@@ -26,7 +26,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The guard on the default server with r2dbc-mariadb. */
-@Tag("nightly")
+@Tag("full")
 @Tag("delayed")
 class MySqlGuardTest extends R2dbcOnMySql {
     @RegisterExtension

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** The contracts over R2DBC. */
 abstract class R2dbcOnMySql extends MySqlGuardContract {
@@ -44,6 +45,7 @@ abstract class R2dbcOnMySql extends MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class R2dbcFeatures extends R2dbcContract.OnMySql {
         R2dbcFeatures() {
             super(pair());
@@ -51,6 +53,7 @@ abstract class R2dbcOnMySql extends MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Handles extends R2dbcHandleContract<MySqlGuardDatabase> {
         Handles() {
             super(pair());

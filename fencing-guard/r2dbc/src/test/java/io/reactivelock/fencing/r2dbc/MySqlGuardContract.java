@@ -17,6 +17,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class BulkAdvances extends BulkAdvanceContract<MySqlGuardDatabase> {
         BulkAdvances() {
             super(pair());
@@ -24,6 +25,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class FencedOffTokens extends FenceOffContract<MySqlGuardDatabase> {
         FencedOffTokens() {
             super(pair());
@@ -45,6 +47,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class OneTimeWrites extends WriteOnceContract<MySqlGuardDatabase> {
         OneTimeWrites() {
             super(pair());
@@ -59,6 +62,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Locks extends WithLockContract<MySqlGuardDatabase> {
         Locks() {
             super(pair());
@@ -73,6 +77,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Observers extends GuardObserverContract<MySqlGuardDatabase> {
         Observers() {
             super(pair());
@@ -80,6 +85,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Borrows extends ConnectionsContract<MySqlGuardDatabase> {
         Borrows() {
             super(pair());
@@ -87,6 +93,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Schemas extends VerifySchemaContract.OnMySql {
         Schemas() {
             super(pair());
@@ -94,6 +101,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Silences extends SilenceContract<MySqlGuardDatabase> {
         Silences() {
             super(pair());
@@ -101,6 +109,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Faults extends FaultsContract.OnMySql {
         Faults() {
             super(pair());
@@ -108,6 +117,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Outcomes extends OutcomesContract.OnMySql {
         Outcomes() {
             super(pair());
@@ -115,6 +125,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class FencesInRows extends RowFenceContract.OnMySql {
         FencesInRows() {
             super(pair());
@@ -129,6 +140,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class ForeignTransactions extends ForeignTransactionContract<MySqlGuardDatabase> {
         ForeignTransactions() {
             super(pair());
@@ -136,6 +148,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class LateWork extends LateWorkContract<MySqlGuardDatabase> {
         LateWork() {
             super(pair());
@@ -143,6 +156,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class OneTimeOperations extends RunOnceContract.OnMySql {
         OneTimeOperations() {
             super(pair());
@@ -150,6 +164,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class Races extends RaceContract<MySqlGuardDatabase> {
         Races() {
             super(pair());
@@ -157,6 +172,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class RoundTrips extends RoundTripContract<MySqlGuardDatabase> {
         RoundTrips() {
             super(pair(), roundTrips());
@@ -172,6 +188,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    @Tag("nightly")
     class OwnServers extends MySqlServersContract {
         OwnServers() {
             super(pair());

@@ -33,7 +33,7 @@ import reactor.core.publisher.Mono;
 
 /** Runs the README's snippet unchanged, in an otherwise empty application. */
 @DisplayName("The README's lines for Spring Boot")
-@Tag("nightly")
+@Tag("full")
 class ReadmeSnippetTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SKU = "readme-" + ProcessHandle.current().pid();
