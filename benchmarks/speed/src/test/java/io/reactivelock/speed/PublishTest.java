@@ -78,7 +78,8 @@ class PublishTest {
         Path readme = Files.copy(README, folder.resolve("README.md"));
         Path front = Files.writeString(
                 folder.resolve("front.md"),
-                "- Before.\n- An [old\n  figure](benchmarks/speed/README.md#beside-the-rivals).\n- After.\n");
+                "- Before.\n- It reaches [0.1 to 0.2](benchmarks/speed/README.md#compared-with-other-libraries)"
+                        + "\n  and 0.3 to 0.4.\n- After.\n");
         Path published = Files.createDirectories(folder.resolve("results/published"));
         Files.writeString(published.resolve("ratios.json"), "{\"sale_jpa_hot\": 2}");
         Files.writeString(published.resolve("Sale-PostgreSQL.json"), "earlier");
@@ -98,8 +99,8 @@ class PublishTest {
                 .contains("| ShedLock, no fence | 1.60 (1.40 to 1.70) | 1.60 (1.40 to 1.70) | | 300 | 300 | 300 |");
         assertThat(front)
                 .content(StandardCharsets.UTF_8)
-                .startsWith("- Before.\n- The starter")
-                .containsIgnoringWhitespaces("reaches [0.90 to 0.90 of the rate]")
+                .startsWith("- Before.\n- It reaches [0.90 to 0.90](")
+                .containsIgnoringWhitespaces("and 0.90 to 0.90")
                 .endsWith(".\n- After.\n");
         assertThat(published.toFile().list())
                 .containsExactlyInAnyOrder(

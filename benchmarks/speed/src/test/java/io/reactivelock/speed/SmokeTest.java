@@ -23,7 +23,9 @@ import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.QuestionResult.Figure;
 import io.reactivelock.speed.harness.SalePlan;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.ServerBenchmark;
 import io.reactivelock.speed.harness.SpeedPlan;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.hotkey.ManyClients;
 import io.reactivelock.speed.mysql.MySqlQuestion;
@@ -222,7 +224,7 @@ class SmokeTest {
         FencedWrite benchmark = new FencedWrite();
         benchmark.form = form;
         Accounts.create(PostgresServer.shared().r2dbcUrl());
-        runHere(PostgresServer.shared().r2dbcUrl(), benchmark::open, benchmark::connections1, benchmark::close);
+        runHere(PostgresServer.shared().r2dbcUrl(), benchmark, benchmark::connections1);
     }
 
     @ParameterizedTest
@@ -230,7 +232,7 @@ class SmokeTest {
     void runsCyclesThroughEachAdapter(Adapter adapter) {
         AdapterCycle benchmark = new AdapterCycle();
         benchmark.adapter = adapter;
-        runHere(server.uri(), benchmark::open, benchmark::inFlight1, benchmark::close);
+        runHere(server.uri(), benchmark, benchmark::inFlight1);
     }
 
     @ParameterizedTest
@@ -238,17 +240,18 @@ class SmokeTest {
     void runsCyclesWithEachLockForm(LockForm form) {
         LockFormCycle benchmark = new LockFormCycle();
         benchmark.form = form;
-        runHere(server.uri(), benchmark::open, benchmark::inFlight1, benchmark::close);
+        runHere(server.uri(), benchmark, benchmark::inFlight1);
     }
 
     /** Runs a benchmark in this JVM, which saves seconds. Each operation fails if it does not do its work. */
-    private static void runHere(String address, Runnable open, Runnable operation, Runnable close) {
+    private static void runHere(String address, ServerBenchmark benchmark, Runnable operation) {
         System.setProperty(Jmh.SERVER, address);
-        open.run();
+        benchmark.open(new TrialServers("smoke"));
         try {
             operation.run();
         } finally {
-            close.run();
+            benchmark.close();
+            System.clearProperty(Jmh.SERVER);
         }
     }
 

@@ -1,15 +1,12 @@
 package io.reactivelock.speed.adapter;
 
-import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * A benchmark of uncontended cycles in the style of each API: chained calls on one event loop, or merged cycles. One
@@ -17,9 +14,8 @@ import org.openjdk.jmh.annotations.TearDown;
  *
  * <p>Run with {@code benchmarks/speed/run --only adapter}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class AdapterCycle {
+public class AdapterCycle extends ServerBenchmark {
     private static final int FEW = 512;
     private static final int MANY = 64 * 48;
 
@@ -31,14 +27,12 @@ public class AdapterCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private Cycles cycles;
 
-    /** Opens the client. */
-    @Setup
-    public void open() {
-        cycles = adapter.open(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        cycles = adapter.open(servers.redis());
     }
 
-    /** Closes the client. */
-    @TearDown
+    @Override
     public void close() {
         cycles.close();
     }

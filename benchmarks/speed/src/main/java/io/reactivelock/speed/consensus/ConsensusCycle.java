@@ -1,22 +1,18 @@
 package io.reactivelock.speed.consensus;
 
-import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.LockNames;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.subject.MeasuredLock;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 
 /** A benchmark that acquires and releases uncontended locks in etcd or ZooKeeper. One operation is one cycle. */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public abstract class ConsensusCycle {
+public abstract class ConsensusCycle extends ServerBenchmark {
     private static final int FEW = 64;
     private static final int MANY = 64 * 16;
 
@@ -27,14 +23,14 @@ public abstract class ConsensusCycle {
 
     abstract ConsensusSubject subject();
 
-    /** Opens the client. */
-    @Setup
-    public void open() {
-        client = subject().open(Jmh.server());
+    abstract String address(TrialServers servers);
+
+    @Override
+    public void open(TrialServers servers) {
+        client = subject().open(address(servers));
     }
 
-    /** Closes the client. */
-    @TearDown
+    @Override
     public void close() {
         client.close();
     }

@@ -1,5 +1,7 @@
 package io.reactivelock.speed.consensus;
 
+import io.reactivelock.speed.harness.TrialServers;
+import io.reactivelock.testservers.EtcdServer;
 import org.openjdk.jmh.annotations.Param;
 
 /** The free cycle in etcd. Run with {@code benchmarks/speed/run --only etcd}. */
@@ -12,5 +14,13 @@ public class EtcdCycle extends ConsensusCycle {
     @Override
     ConsensusSubject subject() {
         return subject;
+    }
+
+    @Override
+    String address(TrialServers servers) {
+        return servers.address(
+                EtcdServer.PROPERTY,
+                () -> servers.closeLater(EtcdQuestion.startServer(), EtcdServer::close)
+                        .uri());
     }
 }

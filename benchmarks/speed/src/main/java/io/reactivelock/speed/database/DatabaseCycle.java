@@ -1,17 +1,14 @@
 package io.reactivelock.speed.database;
 
-import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.LockNames;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.subject.MeasuredLock;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 
 /**
@@ -19,9 +16,8 @@ import reactor.core.publisher.Flux;
  *
  * <p>Run with {@code benchmarks/speed/run --only database}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class DatabaseCycle {
+public class DatabaseCycle extends ServerBenchmark {
     private static final int FEW = 128;
     private static final int MANY = 512;
     private static final int NAMES = 1_024;
@@ -36,14 +32,12 @@ public class DatabaseCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock client;
 
-    /** Opens the connections, and creates the table. */
-    @Setup
-    public void open() {
-        client = lock.open(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        client = lock.open(servers.postgres(url -> {}));
     }
 
-    /** Closes the connections. */
-    @TearDown
+    @Override
     public void close() {
         client.close();
     }

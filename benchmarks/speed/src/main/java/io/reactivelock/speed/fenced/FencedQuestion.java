@@ -6,6 +6,7 @@ import static io.reactivelock.speed.fenced.WriteForm.ROW_FENCED;
 import static io.reactivelock.speed.fenced.WriteForm.VERTX_FENCED;
 import static io.reactivelock.speed.fenced.WriteForm.VERTX_PLAIN;
 import static io.reactivelock.speed.fenced.WriteForm.VERTX_ROW_FENCED;
+import static io.reactivelock.speed.harness.TrialServers.DELAY;
 
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Jmh;
@@ -17,14 +18,12 @@ import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpProxy;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /** The question that runs {@link FencedWrite} on its own PostgreSQL servers: plain, with fsync, and behind a delay. */
 public final class FencedQuestion implements Question {
-    private static final Duration DELAY = Duration.ofMillis(1);
     private static final List<WriteForm> ALL = List.of(WriteForm.values());
 
     /** A row of the table, with the key for fenced against plain writes over R2DBC. */

@@ -1,16 +1,13 @@
 package io.reactivelock.speed.fenced;
 
 import io.r2dbc.pool.ConnectionPool;
-import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * A benchmark that updates rows by primary key, one statement per row. Each row is a separate resource whose fence has
@@ -19,9 +16,8 @@ import org.openjdk.jmh.annotations.TearDown;
  *
  * <p>Run with {@code benchmarks/speed/run --only fenced}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class FencedWrite {
+public class FencedWrite extends ServerBenchmark {
     private static final int FEW = 128;
     private static final int MANY = 1_000;
 
@@ -36,15 +32,14 @@ public class FencedWrite {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private WriteForm.Writes writes;
 
-    /** Opens the connections. The {@link Accounts} must exist. */
-    @Setup
-    public void open() {
-        pool = Accounts.pool(Jmh.server());
-        writes = form.open(pool, Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        String url = servers.postgres(Accounts::create);
+        pool = Accounts.pool(url);
+        writes = form.open(pool, url);
     }
 
-    /** Closes the connections. */
-    @TearDown
+    @Override
     public void close() {
         writes.close();
         pool.close().block();

@@ -1,7 +1,8 @@
 package io.reactivelock.speed.freecycle;
 
-import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.LockNames;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.Subject;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -9,10 +10,6 @@ import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 
 /**
@@ -21,9 +18,8 @@ import reactor.core.publisher.Flux;
  *
  * <p>Run with {@code benchmarks/speed/run --only free-cycle}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class FreeCycle {
+public class FreeCycle extends ServerBenchmark {
     private static final int NAMES = 8_192;
     private static final int FEW = 512;
     private static final int MANY = 64 * 48;
@@ -39,14 +35,12 @@ public class FreeCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock locks;
 
-    /** Opens the subject. */
-    @Setup
-    public void open() {
-        locks = subject.open(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        locks = subject.open(servers.redis());
     }
 
-    /** Closes the subject. */
-    @TearDown
+    @Override
     public void close() {
         locks.close();
     }

@@ -37,8 +37,8 @@ public final class Jmh {
         this.workloads = workloads;
     }
 
-    /** Returns the server address inside a benchmark JVM. */
-    public static String server() {
+    /** Returns the server address inside a JVM that this runner has started. */
+    static String server() {
         String address = System.getProperty(SERVER);
         if (address == null) {
             throw new BenchmarkException("No server address is set. Start this benchmark with benchmarks/speed/run.");

@@ -1,6 +1,7 @@
 package io.reactivelock.speed.hotkey;
 
-import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.speed.subject.Subjects;
@@ -18,7 +19,6 @@ import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -29,9 +29,8 @@ import reactor.core.publisher.Mono;
  *
  * <p>Run with {@code benchmarks/speed/run --only hot-key}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class ManyClients {
+public class ManyClients extends ServerBenchmark {
     static final int CLIENTS = 16;
     private static final int CYCLES = 480;
 
@@ -66,14 +65,12 @@ public class ManyClients {
 
     private List<MeasuredLock> clients = List.of();
 
-    /** Opens the subject's clients. */
-    @Setup
-    public void open() {
-        clients = Subjects.open(subject, Jmh.server(), CLIENTS);
+    @Override
+    public void open(TrialServers servers) {
+        clients = Subjects.open(subject, servers.redis(), CLIENTS);
     }
 
-    /** Closes all clients. */
-    @TearDown
+    @Override
     public void close() {
         Subjects.close(clients);
     }

@@ -1,6 +1,7 @@
 package io.reactivelock.speed.hotkey;
 
-import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.Subject;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -8,10 +9,6 @@ import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 
 /**
@@ -20,9 +17,8 @@ import reactor.core.publisher.Flux;
  *
  * <p>Run with {@code benchmarks/speed/run --only hot-key}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class OneClient {
+public class OneClient extends ServerBenchmark {
     private static final int CYCLES = 1_000;
     private static final int WAITERS = 100;
 
@@ -34,14 +30,12 @@ public class OneClient {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock locks;
 
-    /** Opens the subject. */
-    @Setup
-    public void open() {
-        locks = subject.open(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        locks = subject.open(servers.redis());
     }
 
-    /** Closes the subject. */
-    @TearDown
+    @Override
     public void close() {
         locks.close();
     }

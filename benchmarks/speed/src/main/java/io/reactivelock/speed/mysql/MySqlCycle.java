@@ -1,17 +1,14 @@
 package io.reactivelock.speed.mysql;
 
-import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.LockNames;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.subject.MeasuredLock;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 
 /**
@@ -19,9 +16,8 @@ import reactor.core.publisher.Flux;
  *
  * <p>Run with {@code benchmarks/speed/run --only mysql} or {@code --only mariadb}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class MySqlCycle {
+public class MySqlCycle extends ServerBenchmark {
     private static final int ON_DISK = 32;
     private static final int FEW = 128;
     private static final int MANY = 512;
@@ -37,14 +33,12 @@ public class MySqlCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock client;
 
-    /** Opens the connections. The tables must exist. */
-    @Setup
-    public void open() {
-        client = lock.open(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        client = lock.open(MySqlQuestion.database(servers));
     }
 
-    /** Closes the connections. */
-    @TearDown
+    @Override
     public void close() {
         client.close();
     }

@@ -16,7 +16,9 @@ import io.reactivelock.speed.harness.Key;
 import io.reactivelock.speed.harness.Question;
 import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Scores;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.harness.Workload;
+import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
 import java.io.IOException;
@@ -89,10 +91,9 @@ public final class MySqlQuestion implements Question {
         });
         Bench bench = inOwnFolder(all);
         try (MySqlServer server = MySqlServer.start(flavour);
-                MySqlServer flushing =
-                        MySqlServer.start(flavour, "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1")) {
-            String url = withTables(server);
-            String durable = withTables(flushing);
+                MySqlServer flushing = startWithFsync(flavour)) {
+            String url = withTables(server.newDatabase());
+            String durable = withTables(flushing.newDatabase());
             QuestionResult.Builder answer = new QuestionResult.Builder(this);
             try (Database database = new Database(url)) {
                 Statements statements = new Statements(database, url);
@@ -108,9 +109,33 @@ public final class MySqlQuestion implements Question {
         }
     }
 
-    /** Returns the URL of a new database with the tables of all subjects. */
-    private static String withTables(MySqlServer server) {
-        String url = server.newDatabase().r2dbcMariadbUrl();
+    /** Returns the URL of the database for a JMH trial. */
+    static String database(TrialServers servers) {
+        return servers.address(() -> {
+            MySqlServer server = server(servers, MySqlFlavour.byDefault());
+            return withTables(servers.closeLater(
+                    server.newDatabase(),
+                    created -> server.root()
+                            .execute("DROP DATABASE " + created.name(), "DROP USER " + created.username())));
+        });
+    }
+
+    private static MySqlServer server(TrialServers servers, MySqlFlavour flavour) {
+        if (TrialServers.configured("reactivelock." + flavour.name().toLowerCase(Locale.ROOT))
+                .isPresent()) {
+            return MySqlServer.shared(flavour);
+        }
+        return servers.closeLater(
+                servers.needsFsync() ? startWithFsync(flavour) : MySqlServer.start(flavour), MySqlServer::close);
+    }
+
+    private static MySqlServer startWithFsync(MySqlFlavour flavour) {
+        return MySqlServer.start(flavour, "--innodb-flush-log-at-trx-commit=1", "--sync-binlog=1");
+    }
+
+    /** Creates the tables of all subjects in an empty database, and returns its URL. */
+    private static String withTables(MySqlDatabase empty) {
+        String url = empty.r2dbcMariadbUrl();
         MySqlLock.createTables(url);
         try (Database database = new Database(url)) {
             MySqlWriteForm.createTables(database, url);

@@ -1,16 +1,13 @@
 package io.reactivelock.speed.mysql;
 
 import io.r2dbc.pool.ConnectionPool;
-import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * A benchmark that updates rows by primary key, one statement per row. Each row is a separate resource whose fence has
@@ -18,9 +15,8 @@ import org.openjdk.jmh.annotations.TearDown;
  *
  * <p>Run with {@code benchmarks/speed/run --only mysql} or {@code --only mariadb}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class MySqlWrite {
+public class MySqlWrite extends ServerBenchmark {
     private static final int ON_DISK = 32;
     private static final int FEW = 128;
     private static final int MANY = 512;
@@ -36,15 +32,13 @@ public class MySqlWrite {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MySqlWriteForm.Writes writes;
 
-    /** Opens the connections. The tables must exist. */
-    @Setup
-    public void open() {
-        pool = Database.pool(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        pool = Database.pool(MySqlQuestion.database(servers));
         writes = form.open(pool);
     }
 
-    /** Closes the connections. */
-    @TearDown
+    @Override
     public void close() {
         pool.close().block();
     }

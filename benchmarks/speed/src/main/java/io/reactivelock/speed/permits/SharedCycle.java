@@ -1,17 +1,14 @@
 package io.reactivelock.speed.permits;
 
-import io.reactivelock.speed.harness.Jmh;
 import io.reactivelock.speed.harness.LockNames;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.subject.MeasuredLock;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 import reactor.core.publisher.Flux;
 
 /**
@@ -20,9 +17,8 @@ import reactor.core.publisher.Flux;
  *
  * <p>Run with {@code benchmarks/speed/run --only permits}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class SharedCycle {
+public class SharedCycle extends ServerBenchmark {
     private static final int NAMES = 8_192;
     private static final int FEW = 512;
     private static final int MANY = 64 * 32;
@@ -37,14 +33,12 @@ public class SharedCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private MeasuredLock client;
 
-    /** Opens the client. */
-    @Setup
-    public void open() {
-        client = sharing.open(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        client = sharing.open(servers.redis());
     }
 
-    /** Closes the client. */
-    @TearDown
+    @Override
     public void close() {
         client.close();
     }

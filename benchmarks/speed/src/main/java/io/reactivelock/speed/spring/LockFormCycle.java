@@ -1,24 +1,20 @@
 package io.reactivelock.speed.spring;
 
-import io.reactivelock.speed.harness.Jmh;
+import io.reactivelock.speed.harness.ServerBenchmark;
+import io.reactivelock.speed.harness.TrialServers;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;
 import org.openjdk.jmh.annotations.Mode;
 import org.openjdk.jmh.annotations.OperationsPerInvocation;
 import org.openjdk.jmh.annotations.Param;
-import org.openjdk.jmh.annotations.Scope;
-import org.openjdk.jmh.annotations.Setup;
-import org.openjdk.jmh.annotations.State;
-import org.openjdk.jmh.annotations.TearDown;
 
 /**
  * A benchmark of uncontended cycles around work that does nothing. One operation is one cycle.
  *
  * <p>Run with {@code benchmarks/speed/run --only spring}.
  */
-@State(Scope.Benchmark)
 @BenchmarkMode(Mode.Throughput)
-public class LockFormCycle {
+public class LockFormCycle extends ServerBenchmark {
     private static final int FEW = 512;
 
     /** The form to measure. */
@@ -29,14 +25,12 @@ public class LockFormCycle {
     @SuppressWarnings("NullAway.Init") // opened before the first invocation
     private LockForm.OpenForm opened;
 
-    /** Opens the client. */
-    @Setup
-    public void open() {
-        opened = form.open(Jmh.server());
+    @Override
+    public void open(TrialServers servers) {
+        opened = form.open(servers.redis());
     }
 
-    /** Closes the client. */
-    @TearDown
+    @Override
     public void close() {
         opened.end().run();
     }
