@@ -14,6 +14,7 @@ enum GuardVersion {
     FOURTH("/released/fencing_guard-0e56bb1b.sql"),
     FIFTH("/released/fencing_guard-3aca48cd.sql"),
     SIXTH("/released/fencing_guard-1409573e.sql"),
+    SEVENTH("/released/fencing_guard-ed47761a.sql"),
     CURRENT("/io/reactivelock/fencing/postgresql/fencing_guard.sql");
 
     private final String resource;

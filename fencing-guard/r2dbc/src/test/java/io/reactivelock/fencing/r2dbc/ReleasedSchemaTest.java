@@ -30,7 +30,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Released versions and the current version share a database. Each instance installs its functions when it starts. */
-@Tag("nightly")
+@Tag("full")
 class ReleasedSchemaTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
@@ -64,6 +64,8 @@ class ReleasedSchemaTest {
         "SIXTH, CURRENT SIXTH",
         "CURRENT, SIXTH",
         "SIXTH, SIXTH",
+        "SEVENTH, CURRENT SEVENTH",
+        "CURRENT, SEVENTH",
         "CURRENT, SECOND",
         "CURRENT, FIRST",
         "FIRST, CURRENT FIRST",
@@ -99,7 +101,8 @@ class ReleasedSchemaTest {
                 "CURRENT THIRD",
                 "FOURTH CURRENT",
                 "FIFTH CURRENT",
-                "CURRENT SIXTH"
+                "CURRENT SIXTH",
+                "CURRENT SEVENTH"
             })
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);

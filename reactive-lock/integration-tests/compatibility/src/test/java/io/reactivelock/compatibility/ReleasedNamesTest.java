@@ -31,6 +31,9 @@ class ReleasedNamesTest {
     private static final Pattern MAVEN_FLAG = Pattern.compile("<property>\\s*<name>!?(\\w+)</name>");
     private static final Map<String, String> RENAMED_COMMANDS = Map.of("Run.java", "SpeedRun.java");
 
+    /** This flag only saved compile time. Maven ignores it now, so commands that pass it still work. */
+    private static final String IGNORED_FLAG = "flag Maven -Dretest";
+
     private static Set<String> current;
 
     @BeforeAll
@@ -43,7 +46,7 @@ class ReleasedNamesTest {
     void namesStay(Release release) throws IOException {
         assertThat(names(release.sources()))
                 .contains("script demo")
-                .filteredOn(name -> !current.contains(name))
+                .filteredOn(name -> !current.contains(name) && !name.equals(IGNORED_FLAG))
                 .as("names of %s that are missing", release)
                 .isEmpty();
     }

@@ -12,7 +12,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -29,16 +31,23 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>A line {@code // include README.md:7} stands for the example that begins there in the release. Only the addresses
  * of its servers are replaced. A line {@code // prints TEXT} names output that must appear.
  */
-@Tag("nightly")
 class ReleasedProgramsTest {
     private static final Path PROGRAMS = Path.of("src/test/programs");
     private static final Pattern INCLUDE = Pattern.compile(" *// include (\\S+):(\\d+)");
     private static final Pattern PRINTS = Pattern.compile("// prints (.+)");
     private static final Pattern MAIN_CLASS = Pattern.compile("(?m)^public (?:final )?class (\\w+)");
 
-    static List<Arguments> programs() throws IOException {
+    static List<Arguments> newestPrograms() throws IOException {
+        return programs(EnumSet.of(Release.newest()));
+    }
+
+    static List<Arguments> olderPrograms() throws IOException {
+        return programs(EnumSet.complementOf(EnumSet.of(Release.newest())));
+    }
+
+    private static List<Arguments> programs(Set<Release> releases) throws IOException {
         List<Arguments> programs = new ArrayList<>();
-        for (Release release : Release.values()) {
+        for (Release release : releases) {
             try (Stream<Path> files = Files.list(PROGRAMS.resolve(release.toString()))) {
                 files.sorted().forEach(file -> programs.add(arguments(release, file)));
             }
@@ -47,8 +56,19 @@ class ReleasedProgramsTest {
     }
 
     @ParameterizedTest(name = "{1}")
-    @MethodSource("programs")
-    void compilesAndRuns(Release release, Path file, @TempDir Path folder) throws IOException {
+    @MethodSource("newestPrograms")
+    void runsAProgramOfTheNewestRelease(Release release, Path file, @TempDir Path folder) throws IOException {
+        assertCompilesAndRuns(release, file, folder);
+    }
+
+    @Tag("nightly")
+    @ParameterizedTest(name = "{1}")
+    @MethodSource("olderPrograms")
+    void runsAProgramOfAnOlderRelease(Release release, Path file, @TempDir Path folder) throws IOException {
+        assertCompilesAndRuns(release, file, folder);
+    }
+
+    private static void assertCompilesAndRuns(Release release, Path file, Path folder) throws IOException {
         try (RedisServer redis = RedisServer.start();
                 PostgresServer postgres = PostgresServer.start()) {
             // Spring would search the whole class path for the repositories of an unnamed package

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs the correct Spring programs in {@code src/test/spring} on the last three releases and on the checkout, and compares
+ * Runs the correct Spring programs in {@code src/test/spring} on recent releases and on the checkout, and compares
  * what they return and store. Each prints a line {@code result NAME: TEXT} for each of its cases.
  */
 @Tag("nightly")
@@ -31,7 +31,9 @@ class SpringResultsTest {
                 arguments(Release.MAIN_3ACA48CD, "ReactiveShop"),
                 arguments(Release.MAIN_3ACA48CD, "BlockingShop"), // the first release with blocking methods
                 arguments(Release.MAIN_1409573E, "ReactiveShop"),
-                arguments(Release.MAIN_1409573E, "BlockingShop"));
+                arguments(Release.MAIN_1409573E, "BlockingShop"),
+                arguments(Release.ED47761A, "ReactiveShop"),
+                arguments(Release.ED47761A, "BlockingShop"));
     }
 
     @ParameterizedTest(name = "{1} of {0}")

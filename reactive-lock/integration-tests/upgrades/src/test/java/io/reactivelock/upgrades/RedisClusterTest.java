@@ -36,8 +36,8 @@ import reactor.core.publisher.Flux;
 @Tag("mixed")
 @DisplayName("a Redis Cluster across releases")
 class RedisClusterTest {
-    static final List<Release> RELEASES =
-            List.of(Release.A3DCCAF, Release.MAIN_0E56BB1B, Release.MAIN_3ACA48CD, Release.MAIN_1409573E);
+    static final List<Release> RELEASES = List.of(
+            Release.A3DCCAF, Release.MAIN_0E56BB1B, Release.MAIN_3ACA48CD, Release.MAIN_1409573E, Release.ED47761A);
 
     private static final String[] ARTIFACTS = {"reactive-lock-redis", "fencing-guard-redis"};
 

@@ -27,7 +27,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import reactor.core.publisher.Flux;
@@ -35,7 +34,6 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** A process of f91fa14 shares a Redis server with today's clients in this process, as docs/upgrading.md describes. */
-@Tag("nightly")
 class RedisRollingUpgradeTest {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final Duration LEASE = Duration.ofMinutes(10);

@@ -1,0 +1,2 @@
+// include README.md:45
+// prints Sold: 1

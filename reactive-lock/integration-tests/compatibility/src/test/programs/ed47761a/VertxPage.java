@@ -1,0 +1,2 @@
+// include docs/vertx.md:31
+// prints Sold: 1
