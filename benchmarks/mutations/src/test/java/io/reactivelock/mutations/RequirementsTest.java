@@ -7,7 +7,7 @@ import java.nio.file.Files;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Compares the README, the pom and the nightly workflow with the versions in {@code .ci/servers.txt}. */
+/** Compares the manual, the pom and the nightly workflow with the versions in {@code .ci/servers.txt}. */
 class RequirementsTest {
     private record Server(String name, String oldest, String newest) {
         String row() {
@@ -20,8 +20,8 @@ class RequirementsTest {
     }
 
     @Test
-    void readmeRequiresTheTestedVersions() throws IOException {
-        assertThat(read("README.md")
+    void manualRequiresTheTestedVersions() throws IOException {
+        assertThat(read("docs/supported.md")
                         .lines()
                         .dropWhile(line -> !line.equals("| server | oldest | newest tested |"))
                         .takeWhile(line -> line.startsWith("|"))

@@ -3,7 +3,10 @@ package io.reactivelock.consumers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.releases.JavaProgram;
+import io.reactivelock.testservers.PostgresServer;
+import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,7 +74,17 @@ class ModulePathTest {
     @Test
     @DisplayName("runs the README's program")
     void runsTheReadme() throws Exception {
-        assertThat(Program.of(ArtifactProjects.README).runAsModule("Shop", ReadmeTest.program()))
+        String program = Files.readString(Path.of("../../../docs/example/src/main/java/Shop.java"));
+        program =
+                Page.replace(program, "redis://localhost", RedisServer.shared().uri());
+        program = Page.replace(
+                program,
+                "r2dbc:postgresql://postgres:secret@localhost/postgres",
+                PostgresServer.shared().r2dbcUrl());
+        // A developer's own variables must not redirect the test.
+        program = program.replace("System.getenv()", "java.util.Map.<String, String>of()");
+
+        assertThat(Program.of(ArtifactProjects.README).runAsModule("Shop", program))
                 .contains("Sold: 1\n");
     }
 

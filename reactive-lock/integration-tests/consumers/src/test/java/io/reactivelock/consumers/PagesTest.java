@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 
-/** Copies the dependencies and the first program of a page into a project of its own. The README has {@link ReadmeTest}. */
+/** Copies the dependencies and the first program of a page into a project of its own. */
 @Tag("nightly")
 @DisplayName("The project that a page shows")
 class PagesTest {

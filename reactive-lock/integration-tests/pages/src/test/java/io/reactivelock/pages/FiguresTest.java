@@ -6,68 +6,30 @@ import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Keeps the README's figures equal to the tables that they come from. A failure prints the expected text. */
+/** Keeps the README's figures equal to the tables that they come from. */
 class FiguresTest {
     /** A figure starts a cell, or follows a slash. The spread after a median is thus left out. */
     private static final Pattern FIGURE = Pattern.compile("[|/] (\\d+(?:\\.\\d+)?)");
 
-    @Test
-    void repeatsTheRatesOfLockAndWrite() {
-        String rows = ".*`lockAndWrite`";
-
-        assertReadmeSays("`lockAndWrite` reaches %s of the rate of Redisson without a guard, and %s with 1 ms"
-                .formatted(range("sale", rows), range("sale-delayed", rows)));
-    }
+    private static final Pattern QUOTED = Pattern.compile("\\d+[.,]\\d+(?: to \\d+\\.\\d+)?");
 
     @Test
-    void repeatsTheRatesOfSpring() {
-        String rows = "`@Locked @Transactional` on R2DBC|JPA on the fenced `DataSource`";
+    void quotesThePublishedFigures() {
+        String section =
+                find("README.md", "## Performance and reliability(.*?)\n## ").replaceAll("\\s+", " ");
 
-        assertReadmeSays("`@Locked` and JPA reach %s, and %s with that delay"
-                .formatted(range("sale", rows), range("sale-delayed", rows)));
-    }
-
-    @Test
-    void repeatsTheRatesOfTheStarterForJdbc() {
-        String postgres = range("rivals", "PostgreSQL, the starter's default");
-        String mariaDb = range("rivals", "MariaDB, the starter's default");
-
-        assertReadmeSays("reaches %s of the rate of Spring Integration without a fence, and on MariaDB %s."
-                .formatted(postgres, mariaDb));
-    }
-
-    @Test
-    void repeatsTheRateOfAHotLock() {
-        BigDecimal ratio =
-                figures("redis", "hot key.*100 waiters in one client").get(0);
-
-        assertReadmeSays("changes hands " + ratio + " times as often as Redisson's");
-    }
-
-    @Test
-    void repeatsTheRatesOfAFencedUpdate() {
-        assertReadmeSays("over R2DBC reaches " + range("fenced", "R2DBC.*") + " of the plain rate");
-    }
-
-    @Test
-    void repeatsTheNumberOfStaleWrites() {
-        String writes = find("docs/reliability.md", "stale writes accepted \\| \\*\\*0\\*\\* of ([\\d,]+)");
-
-        assertReadmeSays("none of " + writes + " stale writes");
-    }
-
-    private static void assertReadmeSays(String expected) {
-        String text = find("README.md", "## In figures(.*?)\n## ")
-                .replaceAll("\\[|]\\([^)]*\\)", "")
-                .replaceAll("\\s+", " ");
-
-        assertThat(text)
-                .withFailMessage("\"In figures\" in README.md must say, apart from links: %s", expected)
-                .contains(expected);
+        assertThat(QUOTED.matcher(section).results().map(MatchResult::group))
+                .containsExactly(
+                        range("sale", ".*`lockAndWrite`"),
+                        range("sale-mysql", ".*`lockAndWrite`"),
+                        range("rivals", "PostgreSQL, the starter's default"),
+                        range("rivals", "MariaDB, the starter's default"),
+                        find("docs/reliability.md", "stale writes accepted \\| \\*\\*0\\*\\* of ([\\d,]+)"));
     }
 
     private static String range(String table, String rows) {
