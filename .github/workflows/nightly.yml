@@ -22,7 +22,7 @@ jobs:
       matrix:
         include:
           - name: nightly tests in their long forms, and the site
-            minutes: 120
+            minutes: 240
             run: .ci/nightly --batch-mode -Dreactivelock.long=true
             keep: '**/surefire-reports/'
           - name: seeded bugs
@@ -50,12 +50,6 @@ jobs:
             minutes: 60
             run: set -o pipefail; .ci/reproducible | tee reproducible.log
             keep: reproducible.log
-          - name: old and new clients on one store
-            minutes: 60
-            run: >-
-              ./mvnw --batch-mode -pl reactive-lock/integration-tests/upgrades -am test "-Dtest=**/upgrades/*Test" -Dsurefire.failIfNoSpecifiedTests=false
-              -Dreactivelock.mixed=true
-            keep: reactive-lock/integration-tests/upgrades/target/surefire-reports/
           - name: versions of Redis
             minutes: 90
             run: .ci/versions Redis

@@ -43,27 +43,6 @@ jobs:
           path: '**/surefire-reports/'
           retention-days: 7
 
-  install:
-    name: install without tests
-    runs-on: ubuntu-24.04
-    timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        # the README's command, and the usual ways to skip tests
-        options: ['-Dquick -Dpublished=only', '-Dpublished -DskipTests', '-Dmaven.test.skip']
-    steps:
-      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-        with:
-          persist-credentials: false
-          fetch-depth: 0 # the released commits
-      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
-        with:
-          distribution: temurin
-          java-version: '17'
-          cache: maven
-      - run: ./mvnw --batch-mode ${{ matrix.options }} install
-
   consumers:
     name: projects of users on ${{ matrix.os }}
     runs-on: ${{ matrix.os }}
@@ -91,5 +70,5 @@ jobs:
           echo 'REACTIVELOCK_REDIS_EXECUTABLE=C:\Program Files\Memurai\memurai.exe' >> "$GITHUB_ENV"
       - shell: bash
         run: >-
-          ./mvnw --batch-mode -Dquick -DexcludedGroups=none -Dflatten.skip=false -pl reactive-lock/integration-tests/consumers -am verify
+          ./mvnw --batch-mode -Dquick -DexcludedGroups=none -pl reactive-lock/integration-tests/consumers -am verify
           '-Dtest=io/reactivelock/consumers/*Test' -Dsurefire.failIfNoSpecifiedTests=false

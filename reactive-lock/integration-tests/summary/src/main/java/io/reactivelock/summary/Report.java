@@ -48,7 +48,7 @@ record Report(String file, String type, double seconds, boolean emulated, List<T
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) throws IOException {
                 String path = root.relativize(file).toString().replace('\\', '/');
-                if (path.matches(".+?/target/(quick/|full/)?surefire-reports/TEST-[^/]+\\.xml")
+                if (path.matches(".+?/target/(full/)?surefire-reports/TEST-[^/]+\\.xml")
                         && path.indexOf("/target/") == path.lastIndexOf("/target/") // no project that a test has built
                         && !attributes.lastModifiedTime().toInstant().isBefore(since)) {
                     reports.add(read(file, path));

@@ -17,6 +17,10 @@ public final class SummaryAtExit {
 
     /** Takes the folder of these classes, and the three arguments of {@link Main}. */
     public static void main(String[] args) {
+        // Maven exposes its -D options as system properties. An install without tests has nothing to report.
+        if (Boolean.getBoolean("maven.test.skip") || Boolean.getBoolean("skipTests")) {
+            return;
+        }
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         ProcessBuilder summary =
                 new ProcessBuilder(java, "-cp", args[0], Main.class.getName(), args[1], args[2], args[3]);

@@ -12,6 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SummaryAtExitTest {
     @TempDir
@@ -40,11 +42,21 @@ class SummaryAtExitTest {
                         "0 passed, 1 failed, 0 skipped");
     }
 
-    private Process start() throws IOException {
+    @ParameterizedTest
+    @ValueSource(strings = {"-Dmaven.test.skip=true", "-DskipTests=true"})
+    void printsNothingIfTestsAreSkipped(String option) throws IOException {
+        Process build = start(option);
+        build.getOutputStream().close();
+
+        assertThat(build.inputReader(UTF_8).lines()).containsExactly("started");
+    }
+
+    private Process start(String... options) throws IOException {
         String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
         String classes = System.getProperty("java.class.path");
         ProcessBuilder build = new ProcessBuilder(java, "-cp", classes, Build.class.getName());
         build.command().addAll(List.of(classes, "report", root.toString(), Instant.EPOCH.toString()));
+        build.command().addAll(1, List.of(options));
         return build.start();
     }
 
