@@ -18,6 +18,9 @@ import reactor.core.Exceptions;
  * <p>Each acquire starts once and ends once, with {@link #acquireGranted} or {@link #acquireEnded}. Each granted lease
  * ends once, with {@link #leaseReleased} or {@link #leaseLost}. There can be very many lock names, so tag metrics with
  * the group instead.
+ *
+ * <p>A follower in a leader election waits by design, so it is not reported as a waiter. Its acquires are never queued,
+ * end as {@link AcquireEnd#BUSY} instead of timing out, and exclude the wait from their elapsed time.
  */
 public interface LockObserver {
     /** An observer that ignores all events. */

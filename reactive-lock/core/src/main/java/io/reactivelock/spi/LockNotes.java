@@ -9,7 +9,8 @@ import reactor.core.publisher.Mono;
  * nothing extra. See {@link LockBackend#notes()}. The rules of {@code LockBackend} apply here too.
  *
  * <p>Writes are ordered by the fencing token, not by the lock, so a late holder never replaces the note of its
- * successor. Notes are informational and never affect locking.
+ * successor. Notes never affect locking, but scheduled jobs record their periods in them: a read must see each
+ * confirmed write, and a note may have to last for years.
  */
 public interface LockNotes {
     /** The maximum length of a note, in bytes of UTF-8. The caller checks it. */

@@ -193,6 +193,16 @@ public final class LockOperations {
     }
 
     /**
+     * Asks whether a lock is held by the leader of an election, so that its waiters are followers.
+     *
+     * @param lock a listed lock
+     * @return whether the holder has stored a leader's note; false on a store without notes
+     */
+    public Mono<Boolean> isElection(ListedLock lock) {
+        return notes.isElection(lock);
+    }
+
+    /**
      * Reads recent revocations and rejected writes. The store keeps at most 16 of each, for a day, and a later event
      * can replace an earlier one at any time. This is no audit trail.
      *

@@ -4,6 +4,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.operate.LockEvent.Kind;
 import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNote;
 import java.time.Duration;
@@ -50,6 +51,14 @@ record NoteBoard(LockBackend backend, ReplyTimer timer) {
                 .hasElement()
                 .doOnError(failure -> LOG.warn("the note of a finished holder cannot be read", failure))
                 .onErrorReturn(false);
+    }
+
+    /** Only leaders and jobs write a note with their own token, and the note of a running job starts with its outcome. */
+    Mono<Boolean> isElection(ListedLock lock) {
+        return read(lock.name())
+                .filter(note -> lock.holds().stream().anyMatch(hold -> hold.token() == note.token()))
+                .filter(note -> !note.text().startsWith("UNFINISHED "))
+                .hasElement();
     }
 
     Mono<Void> revoked(Revocation revocation) {

@@ -7,6 +7,8 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.recipes.internal.Notes;
+import io.reactivelock.shared.internal.Standby;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
@@ -100,6 +102,7 @@ public final class LeaderElection {
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         return locks.<T>withLockMany(request.nonReentrant(), term -> withNote(request, term, work))
+                .contextWrite(Standby.on(request.name()))
                 .retryWhen(Retry.from(ends -> {
                     Setbacks setbacks = new Setbacks(request);
                     return ends.concatMap(end -> setbacks.beforeNextCampaign(end.failure()))

@@ -9,6 +9,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientDisposedException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.JobRun.Outcome;
+import io.reactivelock.recipes.internal.Notes;
 import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spi.LockNote;
 import java.time.Duration;
@@ -28,13 +29,12 @@ import reactor.util.retry.Retry;
 /**
  * A job that all instances start at about the same time, and only one runs. Thread-safe.
  *
- * <p>{@link LockRequest#holdAtLeast} keeps the lock after a short run, so that an instance with a late clock does not
- * repeat the run. {@link LockRequest#maxHold} cancels a run that hangs.
+ * <p>{@link #every} runs the job at most once per period. With another scheduler, use {@link #skipIfHeld} and
+ * {@link LockRequest#holdAtLeast}. {@link LockRequest#maxHold} cancels a run that hangs.
  *
  * <pre>{@code
  * LockRequest terms = LockRequest.of("report")
  *         .leaseTime(Duration.ofMinutes(1))
- *         .holdAtLeast(Duration.ofSeconds(30))
  *         .maxHold(Duration.ofMinutes(10));
  * LockedJob report = LockedJob.create(locks, terms, "pod-3");
  *
@@ -55,13 +55,15 @@ public final class LockedJob {
     private final String instance;
     private final Scheduler clock;
     private final Notes notes;
+    private final boolean catchesUp;
 
-    private LockedJob(LockClient locks, LockRequest request, String instance) {
+    private LockedJob(LockClient locks, LockRequest request, String instance, boolean catchesUp) {
         this.locks = locks;
         this.request = request.nonReentrant();
         this.instance = instance;
         this.clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
         this.notes = new Notes(locks, clock);
+        this.catchesUp = catchesUp;
     }
 
     /**
@@ -76,7 +78,23 @@ public final class LockedJob {
     public static LockedJob create(LockClient locks, LockRequest request, String instance) {
         Objects.requireNonNull(locks, "locks");
         Objects.requireNonNull(request, "request");
-        return new LockedJob(locks, request, Notes.requireInstance(instance));
+        return new LockedJob(locks, request, Notes.requireInstance(instance), false);
+    }
+
+    /**
+     * Makes {@link #every} run the job on subscription if the current period has not run, as after a deployment that
+     * spanned its scheduled time. The job runs once, however many periods were missed. A job that has never run waits
+     * for its first period.
+     *
+     * @return a changed copy
+     * @throws IllegalStateException if the backend keeps no notes, or the request is for permits
+     */
+    public LockedJob catchUp() {
+        if (!JobSchedule.canRecordPeriods(locks, request)) {
+            throw new IllegalStateException("job '" + request.name() + "': catch-up needs an exclusive lock on a store"
+                    + " with notes; choose one from docs/stores/README.md");
+        }
+        return new LockedJob(locks, request, instance, true);
     }
 
     /**
@@ -95,10 +113,25 @@ public final class LockedJob {
      */
     public <T> Mono<T> skipIfHeld(Function<? super Lease, ? extends Mono<? extends T>> work) {
         Objects.requireNonNull(work, "work");
+        return run(request, lease -> Mono.just(true), work);
+    }
+
+    /**
+     * @param claim emits whether the holder of the lock may run the work
+     */
+    private <T> Mono<T> run(
+            LockRequest terms,
+            Function<Lease, Mono<Boolean>> claim,
+            Function<? super Lease, ? extends Mono<? extends T>> work) {
         Mono<T> attempt = locks.tryWithLock(
-                request,
-                lease -> Mono.deferContextual(
-                        context -> context.get(Run.class).start(lease).then(Mono.defer(() -> work.apply(lease)))));
+                terms,
+                lease -> Mono.deferContextual(context -> {
+                    Run run = context.get(Run.class);
+                    run.isGranted = true;
+                    return claim.apply(lease)
+                            .filter(isClaimed -> isClaimed)
+                            .flatMap(claimed -> run.start(lease).then(Mono.defer(() -> work.apply(lease))));
+                }));
         return Mono.usingWhen(
                 Mono.fromSupplier(Run::new),
                 run -> attempt.retryWhen(Retry.from(ends -> ends.concatMap(end -> run.beforeNextAttempt(end.failure()))
@@ -113,9 +146,12 @@ public final class LockedJob {
      * Runs the job at a fixed interval, on one of the subscribed instances.
      *
      * <p>The job is due at each multiple of the interval on the wall clock: hourly jobs on the hour, daily jobs at
-     * midnight UTC. All instances are therefore due together, and each calls {@link #skipIfHeld}. Runs never overlap: a
-     * time that passes during a run is skipped. {@link LockRequest#holdAtLeast} defaults to half the interval or the
-     * lease time, whichever is shorter, so that an instance with a late clock does not repeat a short run.
+     * midnight UTC. The instance that gets the lock records that time in the store before the work starts, so each
+     * period runs at most once, however late another instance is. If the record cannot be read or written, the run
+     * fails. Runs never overlap: a time that passes during a run is skipped. See also {@link #catchUp}.
+     *
+     * <p>On a store without notes, only {@link LockRequest#holdAtLeast} separates two runs, and a trigger that is later
+     * than that time is skipped with a warning. It defaults to half the interval or the lease time, whichever is shorter.
      *
      * <p>Any failure of the work, the lock or a database is logged, and the job runs again at its next time. The work
      * may also handle its own errors. Cancelling ends the schedule and cancels the current run. The result never
@@ -129,19 +165,25 @@ public final class LockedJob {
      */
     public Mono<Void> every(Duration interval, Function<? super Lease, ? extends Mono<?>> work) {
         Objects.requireNonNull(work, "work");
-        JobSchedule schedule = JobSchedule.of(clock, interval);
-        LockedJob job = new LockedJob(locks, schedule.terms(request), instance);
+        JobSchedule schedule = new JobSchedule(locks, request, clock, interval);
+        Objects.requireNonNull(locks.tryAcquire(request)); // sends nothing, but rejects unsupported settings now
         RepeatedFailure failures = new RepeatedFailure(LOG, clock);
         String consequence = "Job '" + request.name() + "' failed on '" + instance + "'; it stays scheduled every "
                 + Texts.duration(interval);
-        Mono<?> run = job.skipIfHeld(
-                        lease -> Mono.defer(() -> work.apply(lease)).onErrorMap(WorkFailure::new))
+        Function<Mono<Long>, Mono<?>> runAt = time -> time.flatMap(due -> run(
+                        schedule.request(due),
+                        lease -> schedule.claim(lease, due),
+                        lease -> Mono.defer(() -> work.apply(lease)).onErrorMap(WorkFailure::new)))
                 .doOnSuccess(done -> failures.ended())
                 .onErrorResume(e -> !(e instanceof LockClientDisposedException), e -> {
                     failures.warn(consequence, e instanceof WorkFailure failed ? failed.reason() : e);
                     return Mono.empty();
                 });
-        return schedule.next().then(run).repeat().then();
+        // A failure of the timer itself ends the schedule, because repeating it would be a busy loop.
+        Mono<?> nextRun = schedule.next().flatMap(due -> runAt.apply(Mono.just(due)));
+        return runAt.apply(catchesUp ? schedule.missed() : Mono.empty())
+                .thenMany(nextRun.repeat())
+                .then();
     }
 
     /**
@@ -168,8 +210,9 @@ public final class LockedJob {
         return new JobRun(text.group(3), note.since(), outcome, duration);
     }
 
-    /** The state of one subscription. Its lease stays null unless it gets the lock. */
+    /** The state of one subscription. Its lease stays null unless it runs the job. */
     private final class Run {
+        private volatile boolean isGranted;
         private volatile @Nullable Lease lease;
         private volatile long startedNanos = clock.now(TimeUnit.NANOSECONDS);
 
@@ -178,7 +221,7 @@ public final class LockedJob {
          */
         Mono<?> beforeNextAttempt(Throwable failure) {
             long waitedNanos = clock.now(TimeUnit.NANOSECONDS) - startedNanos;
-            boolean isAskedAgain = lease == null
+            boolean isAskedAgain = !isGranted
                     && failure instanceof LockBackendException trouble
                     && trouble.kind() == Kind.TRANSIENT
                     && waitedNanos < request.waitTime().toNanos();

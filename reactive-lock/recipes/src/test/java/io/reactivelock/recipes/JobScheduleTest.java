@@ -128,8 +128,8 @@ class JobScheduleTest {
     @Test
     @DisplayName("I7: accepts intervals from 1 ms to 365 days")
     void acceptsIntervalsFromOneMillisecondToAYear() {
-        assertThatNoException().isThrownBy(() -> JobSchedule.of(time, Duration.ofMillis(1)));
-        assertThatNoException().isThrownBy(() -> JobSchedule.of(time, Duration.ofDays(365)));
+        assertThatNoException().isThrownBy(() -> new JobSchedule(locks, terms, time, Duration.ofMillis(1)));
+        assertThatNoException().isThrownBy(() -> new JobSchedule(locks, terms, time, Duration.ofDays(365)));
     }
 
     @Test

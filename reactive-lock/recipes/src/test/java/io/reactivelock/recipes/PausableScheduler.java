@@ -1,5 +1,6 @@
 package io.reactivelock.recipes;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.TimeUnit;
@@ -12,9 +13,15 @@ final class PausableScheduler implements Scheduler {
     private final VirtualTimeScheduler time;
     private final Queue<Runnable> backlog = new ArrayDeque<>();
     private boolean paused;
+    private Duration skew = Duration.ZERO;
 
     PausableScheduler(VirtualTimeScheduler time) {
         this.time = time;
+    }
+
+    /** Sets how far this process's wall clock is ahead. */
+    void skew(Duration ahead) {
+        skew = ahead;
     }
 
     void pause() {
@@ -44,7 +51,7 @@ final class PausableScheduler implements Scheduler {
 
     @Override
     public long now(TimeUnit unit) {
-        return time.now(unit);
+        return time.now(unit) + (unit == TimeUnit.NANOSECONDS ? 0 : unit.convert(skew));
     }
 
     @Override

@@ -85,6 +85,16 @@ public interface LockNotesContract extends LockBackendContract {
         assertThat(written(name, TOKEN - 1, "after data was lost")).isTrue();
     }
 
+    @Test
+    @DisplayName("I11: a note can be kept for years")
+    default void acceptsALifetimeOfYears() {
+        String name = LockBackendContract.newName();
+        assertThat(time().await(notes().write(name, TOKEN, "yearly", Duration.ofDays(3_650))))
+                .isTrue();
+        assertThat(read(name).text()).isEqualTo("yearly");
+        assertThat(written(name, TOKEN, "expires soon")).isTrue();
+    }
+
     private void pass(Duration duration) {
         time().await(Mono.delay(duration, time().scheduler()));
     }

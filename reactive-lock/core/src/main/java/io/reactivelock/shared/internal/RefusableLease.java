@@ -1,10 +1,10 @@
 package io.reactivelock.shared.internal;
 
-/** A lease of the engine, which can be told that a guard has refused its token before any work began. (D4) */
+/** A lease of the engine, which can be told that no work has begun under it. (D4, I11) */
 public interface RefusableLease {
     /**
      * Lets the release free the lock at once. The minimum hold time prevents a second run of the work, but here it
-     * would only shut out the acquire that asks for a higher token. A re-entry leaves the minimum of its outer lease.
+     * would only shut out the next acquire, such as one for a higher token. A nested lease keeps the outer minimum.
      */
     void dropMinimumHold();
 }

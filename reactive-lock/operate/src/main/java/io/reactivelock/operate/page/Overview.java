@@ -2,6 +2,7 @@ package io.reactivelock.operate.page;
 
 import io.reactivelock.operate.LockEvent;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
@@ -110,10 +111,23 @@ final class Overview {
                 .distinct(LockSnapshot::key)
                 .flatMap(seen -> seen.source().inspect(seen.lock().name()), CONCURRENT_READS)
                 .collect(Ranking::new, Ranking::add)
-                .flatMapIterable(Ranking::rows)
+                .flatMapMany(ranking -> electionsLast(ranking.rows()))
                 .concatMap(seen -> Row.brief(seen, clients))
                 .collectList()
                 .doOnNext(fresh -> rows = fresh);
+    }
+
+    /** Moves elections to the end of the table, because their followers wait by design. (I13) */
+    private Flux<LockSnapshot> electionsLast(List<LockSnapshot> ranked) {
+        return Flux.fromIterable(ranked)
+                .filter(seen -> seen.source().isLock() && seen.lock().waiting() > 0)
+                // The events loop reports unreadable notes. Here they only affect the order.
+                .filterWhen(seen -> locks.operations().isElection(seen.lock()))
+                .onErrorComplete()
+                .collectList()
+                .flatMapIterable(elections -> ranked.stream()
+                        .sorted(Comparator.comparing(elections::contains))
+                        .toList());
     }
 
     private Mono<?> readEvents() {

@@ -56,6 +56,27 @@ class OverviewTest extends PageScene {
     }
 
     @Test
+    @DisplayName("I13: shows an election last, but not a running job or a lock with an earlier holder's note")
+    void showsElectionsLast() {
+        holdWithNoteAndWaiter("election", 0, "pod-1");
+        holdWithNoteAndWaiter("job", 0, "UNFINISHED 0 pod-1");
+        holdWithNoteAndWaiter("reused", -1, "pod-1");
+        hold("order:1");
+
+        assertThat(each(overview(READER, 2).get("rows"), "name"))
+                .containsExactly("job", "reused", "order:1", "election");
+    }
+
+    private void holdWithNoteAndWaiter(String name, int tokenOffset, String text) {
+        backend.notes()
+                .orElseThrow()
+                .write(name, hold(name).value() + tokenOffset, text, LEASE_TIME)
+                .block();
+        enqueue(name);
+        seconds(1);
+    }
+
+    @Test
     @DisplayName("stays small with thousands of locks and groups, and keeps a row for the oldest lock")
     void staysSmallWithThousandsOfLocks() {
         hold("z:oldest");

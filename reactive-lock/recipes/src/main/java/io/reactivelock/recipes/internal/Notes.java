@@ -1,4 +1,4 @@
-package io.reactivelock.recipes;
+package io.reactivelock.recipes.internal;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -17,7 +17,7 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Access to the notes that a backend keeps beside its locks. Each call ends within the request's wait time. */
-final class Notes {
+public final class Notes {
     /** Leaves room in a note for the text that a recipe adds to the instance name. */
     private static final int MAX_INSTANCE = 512;
 
@@ -26,12 +26,12 @@ final class Notes {
     private final LockClient locks;
     private final Scheduler timer;
 
-    Notes(LockClient locks, Scheduler timer) {
+    public Notes(LockClient locks, Scheduler timer) {
         this.locks = locks;
         this.timer = timer;
     }
 
-    static String requireInstance(String value) {
+    public static String requireInstance(String value) {
         int bytes = value.getBytes(StandardCharsets.UTF_8).length;
         if (bytes < 1 || bytes > MAX_INSTANCE) {
             throw new IllegalArgumentException(
@@ -40,17 +40,22 @@ final class Notes {
         return value;
     }
 
-    Mono<LockNote> read(LockRequest request) {
+    public Mono<LockNote> read(LockRequest request) {
         LockNotes notes = locks.notes()
                 .orElseThrow(() -> new IllegalStateException("cannot read the note: this backend keeps no notes"
                         + "; choose a store with notes from docs/stores/README.md"));
         return answered(request, () -> notes.read(request.name()));
     }
 
-    /** Writes a note, if the backend keeps notes. Never fails, because notes are only informational. */
-    Mono<Void> leave(LockRequest request, long token, String text, Duration kept) {
+    /** Emits false if the stored note has a higher token, and completes empty if the backend keeps no notes. */
+    Mono<Boolean> write(LockRequest request, long token, String text, Duration kept) {
         return Mono.justOrEmpty(locks.notes())
-                .flatMap(notes -> answered(request, () -> notes.write(request.name(), token, text, kept)))
+                .flatMap(notes -> answered(request, () -> notes.write(request.name(), token, text, kept)));
+    }
+
+    /** Writes a note that is only informational, if the backend keeps notes. Never fails. */
+    public Mono<Void> leave(LockRequest request, long token, String text, Duration kept) {
+        return write(request, token, text, kept)
                 .onErrorResume(e -> {
                     LOG.debug("Could not write a lock's note", e);
                     return Mono.empty();
