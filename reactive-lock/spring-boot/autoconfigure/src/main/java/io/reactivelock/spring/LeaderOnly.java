@@ -23,6 +23,9 @@ import java.lang.annotation.Target;
  * blocking method has the lease on its thread, and returns null or an empty {@code Optional} if it is skipped. Each term
  * starts with an advance of the application's guards, so that its writes are fenced. If the leadership is lost, the work
  * is stopped and fails with {@link io.reactivelock.LeaseLostException}. Requires {@code reactive-lock-recipes}.
+ *
+ * <p>At shutdown, the leader starts no new call, and keeps its lock until the running calls end or Spring's shutdown
+ * timeout passes. If a guard rejects its token, the leader steps down and campaigns for a higher one.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -30,7 +33,8 @@ import java.lang.annotation.Target;
 public @interface LeaderOnly {
     /**
      * Names the election. Methods with the same name run on the same instance. The election uses the settings of
-     * {@code reactive-lock.defaults}.
+     * {@code reactive-lock.defaults}, but its lease is always renewed, has no minimum hold time, and {@code max-hold}
+     * limits each call instead of the whole term.
      *
      * @return a lock name, which may contain <code>${...}</code> placeholders
      */

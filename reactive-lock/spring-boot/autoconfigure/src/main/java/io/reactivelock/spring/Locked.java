@@ -141,8 +141,7 @@ public @interface Locked {
     String maxHold() default "";
 
     /**
-     * Sets {@link LockRequest#holdAtLeast}. Use it for a job that several instances start at about the same time and
-     * only one should run.
+     * Sets {@link LockRequest#holdAtLeast}. For a scheduled job, prefer {@link #oncePerPeriod}.
      *
      * @return the minimum hold time, or empty to use the profile's
      */
@@ -170,6 +169,40 @@ public @interface Locked {
      * @return the behaviour; by default, the call waits for the lock
      */
     OnBusy onBusy() default OnBusy.WAIT;
+
+    /**
+     * Runs a {@code @Scheduled} method at most once per period across all instances, however late a trigger fires.
+     *
+     * <pre>{@code
+     * @Scheduled(cron = "0 0 3 * * *", zone = "UTC")
+     * @Locked(name = "job:report", oncePerPeriod = true)
+     * public Mono<Void> report() {
+     *     return orders.report();
+     * }
+     * }</pre>
+     *
+     * <p>A period lasts from one {@code cron} time to the next, or from one multiple of the {@code fixedRate} since the
+     * epoch to the next. The first call in a period records it in the lock store, and then runs. Other calls are skipped
+     * as with {@link OnBusy#SKIP}, including direct calls and retries of a failed run. A call fails if the record cannot
+     * be read or written. If the cron expression is {@code "-"}, every call that gets the lock runs.
+     *
+     * <p>A call shortly before a cron time counts as an early trigger, and waits for that time. The margin is five
+     * seconds or a tenth of the period, whichever is shorter.
+     *
+     * <p>Startup fails unless the method has one {@code cron} or {@code fixedRate} trigger and one lock, whose name has
+     * no expression and belongs to no other such job. It also needs {@code reactive-lock-recipes} and a store with notes.
+     *
+     * @return whether to limit the method to one run per period
+     */
+    boolean oncePerPeriod() default false;
+
+    /**
+     * Runs a {@link #oncePerPeriod} method of a singleton bean at startup if the current period has not run. It runs
+     * once, however many periods were missed. A job that has never run waits for its first trigger.
+     *
+     * @return whether to make up for a missed period
+     */
+    boolean catchUp() default false;
 
     /** Fencing modes. A fenced call first advances the fence, so that the storage rejects earlier holders. */
     enum Fencing {

@@ -1,5 +1,7 @@
 package io.reactivelock.spring.locked;
 
+import io.reactivelock.Lease;
+import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.spring.internal.orm.OrmSessions;
 import io.reactivelock.spring.locked.CallLocks.MethodLock;
@@ -12,6 +14,7 @@ import org.springframework.expression.BeanResolver;
 /**
  * A method that runs on the caller's thread, inside the innermost of its locks.
  *
+ * @param job null unless the method runs once per period
  * @param transactions null if the application has no spring-tx
  */
 record BlockingMethod(
@@ -19,6 +22,7 @@ record BlockingMethod(
         List<MethodLock<BlockingScope>> locks,
         BeanResolver beans,
         MethodFence fence,
+        @Nullable PeriodicJob job,
         @Nullable ThreadTransactions transactions)
         implements LockedMethod {
     @Override
@@ -31,7 +35,8 @@ record BlockingMethod(
     private Optional<Object> run(ProxyMethodInvocation call, CallLocks<BlockingScope> wanted, int held)
             throws Throwable {
         if (held < wanted.size()) {
-            return wanted.scope(held).run(wanted.request(held), lease -> run(call, wanted, held + 1));
+            return wanted.scope(held)
+                    .run(wanted.request(held), lease -> mayRun(lease) ? run(call, wanted, held + 1) : Optional.empty());
         }
         if (transactions == null) {
             return fence.run(() -> result.proceed(call));
@@ -48,5 +53,10 @@ record BlockingMethod(
                 OrmSessions.returnConnections();
             }
         }
+    }
+
+    private boolean mayRun(Lease lease) {
+        return job == null
+                || BlockingCalls.awaitUninterruptibly(job.claim(lease)).orElseThrow();
     }
 }

@@ -4,6 +4,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.BlockingLockClient.Work;
+import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spring.Locked;
@@ -45,7 +46,7 @@ record BlockingScope(
     static BlockingScope of(MergedAnnotation<Locked> annotation, BeanFactory beans) {
         BlockingLockClient locks = beans.getBean(CLIENT, BlockingLockClient.class);
         AdvancingClients advancing = beans.getBean(AdvancingClients.class);
-        Locked.OnBusy onBusy = annotation.getEnum("onBusy", Locked.OnBusy.class);
+        Locked.OnBusy onBusy = LockedAnnotations.onBusy(annotation);
         if (annotation.getEnum("fenced", Locked.Fencing.class) == Locked.Fencing.FALSE) {
             return new BlockingScope(locks.unfenced(), advancing, onBusy, Mono.empty(), false, null);
         }
@@ -87,9 +88,18 @@ record BlockingScope(
         return result.flatMap(value -> value);
     }
 
+    /** Returns whether this thread runs under a lease of the given lock. */
+    static boolean holds(String name) {
+        return HeldLock.current(name).isPresent();
+    }
+
     /** Runs a call within a leader's term, or returns empty if the term ends before its fences have advanced. */
     static Optional<Object> during(
-            LeaderTerm term, BeanFactory beans, MethodFence fence, BlockingResult result, ProxyMethodInvocation call)
+            LeaderTerm.Call term,
+            BeanFactory beans,
+            MethodFence fence,
+            BlockingResult result,
+            ProxyMethodInvocation call)
             throws Throwable {
         BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
         BlockingCalls.awaitUninterruptibly(term.fenced());

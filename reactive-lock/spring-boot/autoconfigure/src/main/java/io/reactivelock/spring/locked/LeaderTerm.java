@@ -1,73 +1,131 @@
 package io.reactivelock.spring.locked;
 
 import io.reactivelock.Lease;
-import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
-import org.springframework.beans.factory.config.ConfigurableBeanFactory;
-import org.springframework.util.ClassUtils;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/**
- * One term of this instance in an election.
- *
- * @param fenced completes when every guard has advanced the term's token; a subscription after an error tries again
- */
-record LeaderTerm(Lease lease, Mono<Void> fenced) {
+/** One term of this instance in an election, and the calls that run in it. Thread-safe. (I12) */
+final class LeaderTerm {
     private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
 
-    /** Emits each term of this instance, and advances the fences at its start. */
-    static Flux<LeaderTerm> campaign(LeaderElection election, LockRequest request, ConfigurableBeanFactory beans) {
-        boolean hasGuards = ClassUtils.isPresent("io.reactivelock.fencing.FencingGuard", beans.getBeanClassLoader());
-        return hasGuards
-                ? Guarded.campaign(election, request, Guarded.guards(beans))
-                : election.campaign(request).map(lease -> new LeaderTerm(lease, Mono.empty()));
+    /** How often the fences are read, because a method may catch the exceptions of its rejected writes. */
+    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
+
+    private final Lease lease;
+    private final LeaderFences fences;
+    private final Scheduler clock;
+    private final Mono<Long> callTimeout;
+    private final Mono<Void> fenced;
+    private final Sinks.One<Long> rejection = Sinks.one();
+    private final Sinks.Empty<Void> drained = Sinks.empty();
+
+    // Guarded by this
+    private int calls;
+    private boolean isDraining;
+
+    /**
+     * @param maxHold the time after which a single call loses the term, or null for no limit
+     */
+    LeaderTerm(Lease lease, LeaderFences fences, Scheduler clock, @Nullable Duration maxHold) {
+        this.lease = lease;
+        this.fences = fences;
+        this.clock = clock;
+        this.callTimeout = maxHold == null ? Mono.never() : Mono.delay(maxHold, clock);
+        this.fenced = fences.advance(lease)
+                .doOnError(this::reportIfRejected)
+                .thenReturn(true)
+                .cacheInvalidateIf(done -> false)
+                .then();
     }
 
-    /** A class of its own, so that the JVM loads it only if a guard is on the class path. */
-    private static final class Guarded {
-        /** Returns all guards that the application uses, because a method can write to any of its databases. */
-        @SuppressWarnings("unchecked")
-        static Flux<FencingGuard> guards(ConfigurableBeanFactory beans) {
-            return beans.containsBean(LockScope.GuardedScope.IF_USED)
-                    ? beans.getBean(LockScope.GuardedScope.IF_USED, Mono.class).flux()
-                    : Flux.fromIterable(
-                            beans.getBeanProvider(FencingGuard.class).stream().toList());
+    /** Advances the fences, and emits the first fence that rejects this term's token. Ends with the lease. */
+    Mono<Long> start() {
+        Mono<Void> advance = fenced.doOnError(
+                        e -> fences.rejection(lease, e).isEmpty(),
+                        e -> LOG.warn(
+                                "Election '" + lease.name()
+                                        + "' could not advance its fence yet; check the guard's database",
+                                e))
+                .onErrorComplete();
+        // A read, because another advance would wait for the transactions of running calls.
+        Flux<Long> checks =
+                Mono.delay(CHECK_INTERVAL, clock).then(fences.fenceAbove(lease)).repeat();
+        return advance.thenMany(rejection.asMono().mergeWith(checks))
+                .takeUntilOther(lease.lost())
+                .next();
+    }
+
+    private void reportIfRejected(Throwable failure) {
+        fences.rejection(lease, failure).ifPresent(rejection::tryEmitValue);
+    }
+
+    /**
+     * Starts a call, or returns null if the term accepts no more calls.
+     *
+     * @param isNested whether the caller already runs under this term's lease, and so must be allowed to finish
+     */
+    @Nullable
+    Call enter(boolean isNested) {
+        if (!lease.isValid()) {
+            return null;
+        }
+        synchronized (this) {
+            if (isDraining && !(isNested && calls > 0)) {
+                return null;
+            }
+            calls++;
+        }
+        return new Call();
+    }
+
+    /** Stops accepting calls at once. The result completes when the running calls have ended. */
+    Mono<Void> drain() {
+        synchronized (this) {
+            isDraining = true;
+            if (calls > 0) {
+                return drained.asMono();
+            }
+        }
+        return Mono.empty();
+    }
+
+    private void leave() {
+        synchronized (this) {
+            if (--calls > 0 || !isDraining) {
+                return;
+            }
+        }
+        drained.tryEmitEmpty();
+    }
+
+    /** A running call of a {@link LeaderOnly} method. It must be closed exactly once. */
+    final class Call {
+        private final Disposable timeout = callTimeout.subscribe(elapsed -> lease.holdAtMostFor(Duration.ZERO));
+
+        Lease lease() {
+            return lease;
         }
 
-        /**
-         * Ends a term whose advance is rejected, and asks for a higher token. The client does the latter by itself only
-         * for the guards of this library, and a bean can be an application's own guard.
-         */
-        static Flux<LeaderTerm> campaign(LeaderElection election, LockRequest request, Flux<FencingGuard> guards) {
-            Sinks.Empty<Void> rejection = Sinks.empty();
-            return election.campaign(request)
-                    .map(lease -> term(lease, guards, rejection))
-                    .takeUntilOther(rejection.asMono())
-                    .onErrorResume(
-                            StaleTokenException.class,
-                            stale -> campaign(election, request.tokenAbove(stale.highest()), guards));
+        /** Completes when every guard has accepted the term's token. A failed advance is tried again. */
+        Mono<Void> fenced() {
+            return fenced;
         }
 
-        private static LeaderTerm term(Lease lease, Flux<FencingGuard> guards, Sinks.Empty<Void> rejection) {
-            Mono<Void> fenced = guards.concatMap(guard -> guard.advance(lease.name(), lease.token()))
-                    .then(Mono.just(true))
-                    .doOnError(StaleTokenException.class, rejection::tryEmitError)
-                    .cacheInvalidateIf(done -> false)
-                    .then();
-            fenced.subscribe(
-                    null,
-                    e -> LOG.warn(
-                            "Election '" + lease.name()
-                                    + "' could not advance its fence yet; check the guard's database",
-                            e));
-            return new LeaderTerm(lease, fenced);
+        void failed(Throwable failure) {
+            reportIfRejected(failure);
+        }
+
+        void close() {
+            timeout.dispose();
+            leave();
         }
     }
 }

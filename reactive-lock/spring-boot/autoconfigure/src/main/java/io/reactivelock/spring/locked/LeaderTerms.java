@@ -3,6 +3,7 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
@@ -13,6 +14,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
@@ -20,29 +22,38 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.ApplicationListener;
 import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.MethodIntrospector;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 import org.springframework.util.ClassUtils;
-import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /** Participant in the elections of all {@link LeaderOnly} methods, from startup to shutdown. */
-final class LeaderTerms implements BeanPostProcessor, SmartInitializingSingleton, SmartLifecycle, LockUse.Methods {
-    private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
-
+final class LeaderTerms
+        implements BeanPostProcessor,
+                SmartInitializingSingleton,
+                SmartLifecycle,
+                ApplicationListener<ContextClosedEvent>,
+                DisposableBean,
+                LockUse.Methods {
     private final ConfigurableListableBeanFactory beans;
+    private final Set<String> elections = ConcurrentHashMap.newKeySet();
     private final Map<String, Candidacy> candidacies = new ConcurrentHashMap<>();
     private final FenceCoverage coverage;
     private final Map<Method, MethodFence> fences = new ConcurrentHashMap<>();
     private volatile boolean running;
+    private volatile boolean isClosing;
 
     LeaderTerms(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -51,39 +62,12 @@ final class LeaderTerms implements BeanPostProcessor, SmartInitializingSingleton
 
     @Override
     public boolean hasAny() {
-        return !candidacies.isEmpty();
+        return !elections.isEmpty();
     }
 
     @Override
     public boolean hasFenced() {
         return hasAny();
-    }
-
-    /** One election, and this instance's latest term in it. */
-    private static final class Candidacy {
-        private volatile @Nullable LeaderTerm term;
-        private @Nullable Disposable campaign;
-
-        synchronized void begin(Supplier<Flux<LeaderTerm>> terms, String name) {
-            if (campaign == null) {
-                campaign = terms.get()
-                        .subscribe(
-                                next -> term = next,
-                                // Only a closed client ends a campaign (rule G9).
-                                e -> LOG.error(
-                                        "Election '" + name
-                                                + "' ended on this instance, because its lock client was closed:"
-                                                + " methods with @LeaderOnly are skipped",
-                                        e));
-            }
-        }
-
-        synchronized void end() {
-            if (campaign != null) {
-                campaign.dispose();
-                campaign = null;
-            }
-        }
     }
 
     @Override
@@ -111,12 +95,11 @@ final class LeaderTerms implements BeanPostProcessor, SmartInitializingSingleton
             throw new IllegalStateException(
                     "@LeaderOnly on " + ClassUtils.getQualifiedMethodName(method) + ": " + e.getMessage(), e);
         }
-        String name = Objects.requireNonNull(name(method));
-        candidacies.computeIfAbsent(name, first -> new Candidacy());
+        elections.add(Objects.requireNonNull(name(method)));
         if (!fences.containsKey(method)) { // not computeIfAbsent, because the verdict may create further beans
             fences.put(method, coverage.ofLeader(method, type));
         }
-        if (running) {
+        if (running && !isClosing) {
             begin();
         }
     }
@@ -133,14 +116,24 @@ final class LeaderTerms implements BeanPostProcessor, SmartInitializingSingleton
         Object target = call.getThis();
         Method method = AopUtils.getMostSpecificMethod(call.getMethod(), target == null ? null : target.getClass());
         MethodFence fence = Objects.requireNonNullElseGet(fences.get(method), MethodFence::new);
+        String election = Objects.requireNonNull(name(method));
         if (BlockingResult.isBlocking(method)) {
             BlockingResult blocking = new BlockingResult(method.getReturnType());
-            LeaderTerm term = term(method);
-            return blocking.orEmpty(
-                    term == null ? Optional.empty() : BlockingScope.during(term, beans, fence, blocking, call));
+            LeaderTerm.Call entered = enter(election, BlockingScope.holds(election));
+            if (entered == null) {
+                return blocking.orEmpty(Optional.empty());
+            }
+            try {
+                return blocking.orEmpty(BlockingScope.during(entered, beans, fence, blocking, call));
+            } catch (Throwable e) {
+                entered.failed(e);
+                throw e;
+            } finally {
+                entered.close();
+            }
         }
         ResultType result = ResultType.of(method);
-        Flux<Object> values = ifLeading(method, () -> fence.many(work(call, result)));
+        Flux<Object> values = ifLeading(election, () -> fence.many(work(call, result)));
         return result.fromPublisher(result.isMany() ? values : values.singleOrEmpty());
     }
 
@@ -153,18 +146,23 @@ final class LeaderTerms implements BeanPostProcessor, SmartInitializingSingleton
     }
 
     /** Runs the work if this instance leads, and completes empty otherwise. */
-    private <T> Flux<T> ifLeading(Method method, Supplier<Publisher<T>> work) {
-        return Flux.defer(() -> {
-            LeaderTerm term = term(method);
-            return term == null ? Flux.empty() : during(term.lease(), term.fenced(), work);
+    private <T> Flux<T> ifLeading(String election, Supplier<Publisher<T>> work) {
+        return Flux.deferContextual(context -> {
+            LeaderTerm.Call call =
+                    enter(election, Lease.current(context, election).isPresent());
+            return call == null
+                    ? Flux.empty()
+                    : during(call.lease(), call.fenced(), work)
+                            .doOnError(call::failed)
+                            .doFinally(end -> call.close());
         });
     }
 
-    /** Returns the running term in the method's election, or null if this instance does not lead. */
-    private @Nullable LeaderTerm term(Method method) {
-        Candidacy candidacy = candidacies.get(Objects.requireNonNull(name(method)));
-        LeaderTerm term = candidacy == null ? null : candidacy.term;
-        return term != null && term.lease().isValid() ? term : null;
+    /** Starts a call in the current term, or returns null if this instance does not lead or is stepping down. */
+    private LeaderTerm.@Nullable Call enter(String election, boolean isNested) {
+        Candidacy candidacy = candidacies.get(election);
+        LeaderTerm term = candidacy == null ? null : candidacy.term();
+        return term == null ? null : term.enter(isNested);
     }
 
     /** Starts the work only within the term, and cancels and fails it at the term's end, also at shutdown. (B17) */
@@ -189,21 +187,61 @@ final class LeaderTerms implements BeanPostProcessor, SmartInitializingSingleton
     }
 
     private void begin() {
-        if (candidacies.isEmpty()) {
+        if (elections.isEmpty()) {
             return;
         }
         LeaderElection election = beans.getBean(LeaderElection.class);
         LockProfiles profiles = beans.getBeanProvider(LockProfiles.class)
                 .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of()));
-        candidacies.forEach((name, candidacy) ->
-                candidacy.begin(() -> LeaderTerm.campaign(election, profiles.request(name), beans), name));
+        LeaderFences guards = LeaderFences.of(beans);
+        Scheduler clock = Optional.ofNullable(
+                        beans.getBeanProvider(LockClient.class).getIfUnique())
+                .flatMap(locks -> locks.options().scheduler())
+                .orElseGet(Schedulers::parallel);
+        candidacies.values().removeIf(Candidacy::isWithdrawn); // the context was stopped and started again
+        for (String name : elections) {
+            Candidacy candidacy = new Candidacy(profiles.request(name), guards, clock);
+            if (candidacies.putIfAbsent(name, candidacy) == null) {
+                candidacy.start(election);
+            }
+        }
     }
 
-    /** Steps down, so that another instance can take over at once. */
+    /** Spring's schedulers stop triggering at this event, so an idle leader hands over without waiting for its phase. */
+    @Override
+    public void onApplicationEvent(ContextClosedEvent event) {
+        if (beans.equals(event.getApplicationContext().getAutowireCapableBeanFactory())) { // not a child context
+            isClosing = true;
+            withdraw().subscribe();
+        }
+    }
+
+    /** Shares the phase of Spring's schedulers, so that a running call is awaited for one timeout instead of two. */
+    @Override
+    public int getPhase() {
+        return ExecutorConfigurationSupport.DEFAULT_PHASE;
+    }
+
+    /** Spring limits its wait for the callback to {@code spring.lifecycle.timeout-per-shutdown-phase}. */
+    @Override
+    public void stop(Runnable callback) {
+        running = false;
+        withdraw().doFinally(end -> callback.run()).subscribe();
+    }
+
     @Override
     public void stop() {
-        running = false;
-        candidacies.values().forEach(Candidacy::end);
+        stop(() -> {});
+    }
+
+    private Mono<Void> withdraw() {
+        return Mono.when(candidacies.values().stream().map(Candidacy::withdraw).toList());
+    }
+
+    /** Ends the terms whose calls have outlasted the shutdown timeout, and the scheduler's {@code await-termination}. */
+    @Override
+    public void destroy() {
+        candidacies.values().forEach(Candidacy::cancel);
     }
 
     @Override

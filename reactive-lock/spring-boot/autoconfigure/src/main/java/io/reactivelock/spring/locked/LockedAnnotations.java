@@ -52,6 +52,13 @@ final class LockedAnnotations {
                 : own;
     }
 
+    /** Returns the effective {@link Locked#onBusy}, which {@link Locked#oncePerPeriod} overrides. */
+    static Locked.OnBusy onBusy(MergedAnnotation<Locked> annotation) {
+        return annotation.getBoolean("oncePerPeriod")
+                ? Locked.OnBusy.SKIP
+                : annotation.getEnum("onBusy", Locked.OnBusy.class);
+    }
+
     private static boolean isCoveredByType(Method method) {
         int modifiers = method.getModifiers();
         return Modifier.isPublic(modifiers)

@@ -48,8 +48,14 @@ public final class LockedAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LockedMethods lockedMethods(ConfigurableListableBeanFactory beans) {
-        return new LockedMethods(beans);
+    static LockedMethods lockedMethods(ConfigurableListableBeanFactory beans, PeriodicJobs jobs) {
+        return new LockedMethods(beans, jobs);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static PeriodicJobs lockedPeriodicJobs(ConfigurableListableBeanFactory beans) {
+        return new PeriodicJobs(beans);
     }
 
     /** Binds the order manually, because the advisor is created before property beans can be bound. */

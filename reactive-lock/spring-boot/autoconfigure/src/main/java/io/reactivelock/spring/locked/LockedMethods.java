@@ -49,6 +49,7 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
 
     private final ConfigurableListableBeanFactory beans;
     private final FenceCoverage coverage;
+    private final PeriodicJobs jobs;
     private final AtomicBoolean hasReadDefinitions = new AtomicBoolean();
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
@@ -56,7 +57,8 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
     private final @Nullable ChainTransactions ofChains;
     private volatile boolean hasFenced;
 
-    LockedMethods(ConfigurableListableBeanFactory beans) {
+    LockedMethods(ConfigurableListableBeanFactory beans, PeriodicJobs jobs) {
+        this.jobs = jobs;
         this.beans = beans;
         this.coverage = new FenceCoverage(beans);
         this.ofThreads =
@@ -126,22 +128,26 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
         }
         BeanFactoryResolver resolver = new BeanFactoryResolver(beans);
         if (BlockingResult.isBlocking(method)) {
+            List<MethodLock<BlockingScope>> locks = annotations.stream()
+                    .map(each -> lock(each, method, client -> BlockingScope.of(each, beans)))
+                    .toList();
             return new BlockingMethod(
                     BlockingResult.of(method),
-                    annotations.stream()
-                            .map(each -> lock(each, method, locks -> BlockingScope.of(each, beans)))
-                            .toList(),
+                    locks,
                     resolver,
                     coverage.of(method, targetClass, annotations),
+                    jobs.register(method, targetClass, annotations, locks),
                     ofThreads);
         }
+        List<MethodLock<LockScope>> locks = annotations.stream()
+                .map(each -> lock(each, method, client -> LockScope.of(each, client, beans)))
+                .toList();
         return new ReactiveMethod(
                 ResultType.of(method),
-                annotations.stream()
-                        .map(each -> lock(each, method, locks -> LockScope.of(each, locks, beans)))
-                        .toList(),
+                locks,
                 resolver,
                 coverage.of(method, targetClass, annotations),
+                jobs.register(method, targetClass, annotations, locks),
                 ofChains);
     }
 
@@ -150,10 +156,11 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
             if (Modifier.isPrivate(method.getModifiers()) || Modifier.isStatic(method.getModifiers())) {
                 throw new IllegalArgumentException("a private or static method cannot be intercepted");
             }
-            if (!ResultType.mayBeEmpty(method)
-                    && annotation.getEnum("onBusy", Locked.OnBusy.class) == Locked.OnBusy.SKIP) {
-                throw new IllegalArgumentException("onBusy = SKIP completes empty, but "
-                        + method.getReturnType().getName() + " cannot be empty");
+            if (!ResultType.mayBeEmpty(method) && LockedAnnotations.onBusy(annotation) == Locked.OnBusy.SKIP) {
+                throw new IllegalArgumentException((annotation.getBoolean("oncePerPeriod")
+                                ? "a skipped call completes empty"
+                                : "onBusy = SKIP completes empty")
+                        + ", but " + method.getReturnType().getName() + " cannot be empty");
             }
         } catch (IllegalArgumentException e) {
             throw InvalidLockedException.of(

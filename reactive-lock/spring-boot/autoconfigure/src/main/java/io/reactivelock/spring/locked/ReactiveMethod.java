@@ -13,6 +13,7 @@ import reactor.util.context.ContextView;
 /**
  * A method whose result acquires the locks on each subscription, and calls the method inside the innermost one.
  *
+ * @param job null unless the method runs once per period
  * @param transactions null if the application has no spring-tx
  */
 record ReactiveMethod(
@@ -20,6 +21,7 @@ record ReactiveMethod(
         List<MethodLock<LockScope>> locks,
         BeanResolver beans,
         MethodFence fence,
+        @Nullable PeriodicJob job,
         @Nullable ChainTransactions transactions)
         implements LockedMethod {
     @Override
@@ -48,16 +50,18 @@ record ReactiveMethod(
                 : many(wanted, 0, () -> proceedMany(call));
     }
 
-    private static Mono<Object> one(CallLocks<LockScope> wanted, int held, Supplier<Mono<Object>> method) {
-        return held < wanted.size()
-                ? wanted.scope(held).one(wanted.request(held), () -> one(wanted, held + 1, method))
-                : method.get();
+    private Mono<Object> one(CallLocks<LockScope> wanted, int held, Supplier<Mono<Object>> method) {
+        if (held < wanted.size()) {
+            return wanted.scope(held).one(wanted.request(held), () -> one(wanted, held + 1, method));
+        }
+        return job == null ? method.get() : job.ifClaimed().flatMap(claimed -> method.get());
     }
 
-    private static Flux<Object> many(CallLocks<LockScope> wanted, int held, Supplier<Flux<Object>> method) {
-        return held < wanted.size()
-                ? wanted.scope(held).many(wanted.request(held), () -> many(wanted, held + 1, method))
-                : method.get();
+    private Flux<Object> many(CallLocks<LockScope> wanted, int held, Supplier<Flux<Object>> method) {
+        if (held < wanted.size()) {
+            return wanted.scope(held).many(wanted.request(held), () -> many(wanted, held + 1, method));
+        }
+        return job == null ? method.get() : job.ifClaimed().flatMapMany(claimed -> method.get());
     }
 
     private Mono<Object> proceedOne(ProxyMethodInvocation call) {

@@ -5,15 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.fail;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.recipes.Leader;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.testkit.FaultyLockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockFault;
@@ -21,16 +26,21 @@ import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.support.DefaultLifecycleProcessor;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -41,6 +51,37 @@ class LeaderOnlyTest {
     private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
     private final FaultyLockBackend network = FaultyLockBackend.around(server, time);
     private final List<AnnotationConfigApplicationContext> instances = new ArrayList<>();
+    private final Fence fence = new Fence();
+    private LockRequest defaults = LockRequest.of("defaults");
+
+    /** An application's own guard, which tells the lock client nothing about its rejections. */
+    private static final class Fence implements FencingGuard {
+        private static final long RAISED = 4_000_000_000_000_000L;
+
+        private long highest;
+
+        @Override
+        public Mono<Void> advance(String resource, FencingToken token) {
+            return Mono.fromRunnable(() -> check(token.value()));
+        }
+
+        void check(long token) {
+            if (token < highest) {
+                throw new StaleTokenException("billing", token, highest, null);
+            }
+            highest = token;
+        }
+
+        @Override
+        public Mono<FencingToken> highestToken(String resource) {
+            return Mono.fromSupplier(() -> new FencingToken(highest, NOBODY, resource));
+        }
+
+        @Override
+        public FencingGuardOptions options() {
+            return FencingGuardOptions.defaults();
+        }
+    }
 
     static class Billing {
         final Sinks.One<Long> work = Sinks.one();
@@ -54,6 +95,11 @@ class LeaderOnlyTest {
         public Optional<Long> blockingToken(Runnable meanwhile) {
             meanwhile.run();
             return HeldLock.current().map(lease -> lease.token().value());
+        }
+
+        @LeaderOnly("billing")
+        public Mono<Long> run(Mono<Long> body) {
+            return body;
         }
 
         @LeaderOnly("${election:billing}")
@@ -73,6 +119,13 @@ class LeaderOnlyTest {
     @ImportAutoConfiguration({PropertyPlaceholderAutoConfiguration.class, LeaderOnlyAutoConfiguration.class})
     static class Instance {
         @Bean
+        DefaultLifecycleProcessor lifecycleProcessor() {
+            DefaultLifecycleProcessor processor = new DefaultLifecycleProcessor();
+            processor.setTimeoutPerShutdownPhase(1);
+            return processor;
+        }
+
+        @Bean
         LockClient locks(FaultyLockBackend network, VirtualTimeScheduler time) {
             return LockClient.create(network, LockClientOptions.defaults().scheduler(time));
         }
@@ -82,6 +135,8 @@ class LeaderOnlyTest {
         AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
         context.registerBean(FaultyLockBackend.class, () -> network);
         context.registerBean(VirtualTimeScheduler.class, () -> time);
+        context.registerBean(Fence.class, () -> fence);
+        context.registerBean(LockProfiles.class, () -> new LockProfiles(defaults, Map.of()));
         context.register(Instance.class, bean);
         instances.add(context);
         context.refresh();
@@ -145,7 +200,7 @@ class LeaderOnlyTest {
     }
 
     @Test
-    @DisplayName("fails work that the shutdown cuts off, so that it does not look like a success")
+    @DisplayName("fails work that outlasts the shutdown timeout, so that it does not look like a success")
     void failsTheWorkOnShutdown() {
         AnnotationConfigApplicationContext first = start(Billing.class);
         List<Object> ends = new ArrayList<>();
@@ -171,5 +226,81 @@ class LeaderOnlyTest {
     @DisplayName("is refused on a method whose result cannot be empty")
     void rejectsAResultThatCannotBeEmpty() {
         assertThatThrownBy(() -> start(Counting.class)).hasStackTraceContaining("@LeaderOnly on");
+    }
+
+    @Test
+    void leadsAgainAfterItsContextRestarts() {
+        AnnotationConfigApplicationContext instance = start(Billing.class);
+        instance.stop();
+        assertThat(billing(instance).token().block(PATIENCE)).isNull();
+        instance.start();
+        time.advanceTimeBy(Duration.ofSeconds(2));
+        assertThat(billing(instance).token().block(PATIENCE)).isPositive();
+    }
+
+    @Test
+    void keepsLeadingWhenAChildContextCloses() {
+        AnnotationConfigApplicationContext instance = start(Billing.class);
+        try (AnnotationConfigApplicationContext child = new AnnotationConfigApplicationContext()) {
+            child.setParent(instance);
+            child.refresh();
+        }
+        assertThat(billing(instance).token().block(PATIENCE)).isPositive();
+    }
+
+    @Test
+    @DisplayName("I12: leads if it starts after the fences were raised")
+    void leadsIfItStartsAfterARaise() {
+        fence.check(Fence.RAISED);
+        assertThat(billing(start(Billing.class)).token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    @DisplayName("I12: recovers from a raise although no call fails, and one never ends")
+    void recoversFromARaiseWithoutAFailedCall() {
+        Billing leader = billing(start(Billing.class));
+        CompletableFuture<Long> endless = leader.work().toFuture();
+        fence.check(Fence.RAISED);
+        time.advanceTimeBy(defaults.leaseTime().plusSeconds(15));
+
+        assertThat(endless).isCompletedExceptionally();
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @DisplayName("I12: steps down after a rejected write, once its other calls have ended")
+    void stepsDownAfterARejectedWrite(boolean isBlocking) {
+        Billing leader = billing(start(Billing.class));
+        long token = leader.token().blockOptional(PATIENCE).orElseThrow();
+        CompletableFuture<Long> other =
+                leader.run(Mono.delay(Duration.ofSeconds(3), time)).toFuture();
+        fence.check(Fence.RAISED);
+
+        Runnable write = () -> fence.check(token);
+        assertThatThrownBy(isBlocking ? () -> leader.blockingToken(write) : leader.run(Mono.fromRunnable(write))::block)
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(leader.token().block(PATIENCE)).isNull();
+        time.advanceTimeBy(Duration.ofSeconds(5));
+
+        assertThat(other).isCompleted();
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    @DisplayName("I12: the default maximum hold time limits a call, and no default ends a healthy term")
+    void maxHoldLimitsOnlyACall() {
+        defaults = defaults.maxHold(Duration.ofSeconds(10)).withoutRenewal();
+        Billing leader = billing(start(Billing.class));
+        long token = leader.token().blockOptional(PATIENCE).orElseThrow();
+        time.advanceTimeBy(Duration.ofMinutes(5));
+        assertThat(leader.token().block(PATIENCE)).isEqualTo(token);
+
+        CompletableFuture<Long> hanging = leader.work().toFuture();
+        time.advanceTimeBy(Duration.ofSeconds(11));
+        assertThat(hanging)
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withCauseInstanceOf(LeaseLostException.class);
     }
 }

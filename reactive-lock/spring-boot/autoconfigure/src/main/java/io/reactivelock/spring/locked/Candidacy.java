@@ -1,0 +1,120 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.LeaderElection;
+import io.reactivelock.spring.LeaderOnly;
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** This instance's participation in one election. It can be started once. Thread-safe. (I12) */
+final class Candidacy {
+    private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
+
+    /** Prevents a busy loop if a guard rejects every token. */
+    private static final Duration PAUSE_AFTER_REJECTION = Duration.ofSeconds(1);
+
+    private final LockRequest defaults;
+    private final LeaderFences fences;
+    private final Scheduler clock;
+    private final Disposable.Swap campaign = Disposables.swap();
+    private volatile long highestFence;
+
+    // Written under this
+    private volatile @Nullable LeaderTerm term;
+    private volatile boolean isWithdrawn;
+
+    /**
+     * @param defaults the election's name, with the application's default settings
+     */
+    Candidacy(LockRequest defaults, LeaderFences fences, Scheduler clock) {
+        this.defaults = defaults;
+        this.fences = fences;
+        this.clock = clock;
+        this.highestFence = defaults.tokenAbove();
+    }
+
+    /** Returns the latest term, which may have ended. */
+    @Nullable
+    LeaderTerm term() {
+        return term;
+    }
+
+    boolean isWithdrawn() {
+        return isWithdrawn;
+    }
+
+    /** Campaigns until a guard rejects a term's token, and then steps down and campaigns for a higher token. */
+    void start(LeaderElection election) {
+        campaign.update(Flux.defer(() -> election.campaign(request()))
+                .switchMap(this::leadUntilRejected)
+                .next() // cancels the campaign, which releases the lock
+                .doOnNext(fence -> highestFence = Math.max(highestFence, fence))
+                .then(Mono.delay(PAUSE_AFTER_REJECTION, clock))
+                .repeat()
+                .subscribe(null, this::onClientClosed));
+    }
+
+    /** Omits the defaults that limit how long a lock is held, because a healthy leader holds it indefinitely. */
+    private LockRequest request() {
+        LockRequest request = LockRequest.of(defaults.name())
+                .group(defaults.group())
+                .withoutRenewal()
+                .leaseTime(defaults.leaseTime())
+                .driftMargin(defaults.driftMargin())
+                .waitTime(defaults.waitTime())
+                .tokenAbove(highestFence);
+        Duration validity = defaults.leaseTime().minus(defaults.driftMargin());
+        return request.renewalInterval(defaults.renewalInterval().orElse(validity.dividedBy(3)));
+    }
+
+    /** Emits the fence that has rejected the term, once the running calls have ended or one lease time has passed. */
+    private Mono<Long> leadUntilRejected(Lease lease) {
+        LeaderTerm next =
+                new LeaderTerm(lease, fences, clock, defaults.maxHold().orElse(null));
+        synchronized (this) {
+            if (isWithdrawn) {
+                return Mono.empty();
+            }
+            term = next;
+        }
+        return next.start().delayUntil(fence -> {
+            LOG.warn("Election '" + lease.name() + "': the guard rejects token "
+                    + lease.token().value() + ", so this instance steps down and campaigns for a token above " + fence);
+            return next.drain().timeout(defaults.leaseTime(), Mono.empty(), clock);
+        });
+    }
+
+    /** Only a closed client ends a campaign (rule G9). */
+    private void onClientClosed(Throwable failure) {
+        if (!isWithdrawn) {
+            LOG.error(
+                    "Election '" + defaults.name() + "' ended on this instance, because its lock client was closed:"
+                            + " methods with @LeaderOnly are skipped",
+                    failure);
+        }
+    }
+
+    /** On subscription, stops accepting calls. Leaves the election and completes when the running calls have ended. */
+    Mono<Void> withdraw() {
+        return Mono.defer(() -> {
+                    synchronized (this) {
+                        isWithdrawn = true;
+                    }
+                    return Mono.justOrEmpty(term).flatMap(LeaderTerm::drain);
+                })
+                .then(Mono.fromRunnable(this::cancel));
+    }
+
+    /** Leaves the election at once, which stops the running calls. */
+    void cancel() {
+        campaign.dispose();
+    }
+}

@@ -1,0 +1,70 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.recipes.internal.Periods;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.ZoneId;
+import java.time.ZonedDateTime;
+import org.springframework.scheduling.support.CronExpression;
+
+/** The periods between the times of a cron expression. */
+record CronPeriods(CronExpression cron, ZoneId zone) implements Periods {
+    /** Spring waits on the monotonic clock, so a trigger fires early if the wall clock was corrected meanwhile. */
+    private static final long CLOCK_CORRECTION_MILLIS = 5_000;
+
+    CronPeriods {
+        after(cron, Instant.EPOCH.atZone(zone)); // rejects a date such as February 30
+    }
+
+    /** Spring can only search forwards, so this looks back in doubling steps, and then bisects. */
+    @Override
+    public long startOf(long time) {
+        long step = 1_000;
+        while (next(time - step) > time) {
+            step = Math.multiplyExact(step, 2);
+        }
+        long start = next(time - step);
+        while (next(start) <= time) {
+            step /= 2;
+            long later = next(start + step);
+            start = later <= time ? later : start;
+        }
+        return start;
+    }
+
+    @Override
+    public long next(long time) {
+        ZonedDateTime next = Instant.ofEpochMilli(time).atZone(zone);
+        do {
+            next = after(cron, next);
+        } while (isRepeated(next));
+        return next.toInstant().toEpochMilli();
+    }
+
+    @Override
+    public long earlyMargin(boolean hasRun) {
+        return CLOCK_CORRECTION_MILLIS;
+    }
+
+    private static ZonedDateTime after(CronExpression cron, ZonedDateTime time) {
+        ZonedDateTime next = cron.next(time);
+        if (next == null) {
+            throw new IllegalArgumentException("the cron expression '" + cron + "' never fires");
+        }
+        return next;
+    }
+
+    /**
+     * Returns whether a local time occurs for the second time, at the end of daylight saving time. Spring fires again
+     * then, which is right for an hourly job, but would run a nightly job twice.
+     */
+    private boolean isRepeated(ZonedDateTime time) {
+        LocalDateTime local = time.toLocalDateTime();
+        return !time.equals(time.withEarlierOffsetAtOverlap())
+                && !(matches(local.minusHours(1)) && matches(local.plusHours(1)));
+    }
+
+    private boolean matches(LocalDateTime time) {
+        return time.equals(cron.next(time.minusSeconds(1)));
+    }
+}

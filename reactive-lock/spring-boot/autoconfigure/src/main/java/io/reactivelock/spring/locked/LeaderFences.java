@@ -1,0 +1,84 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.spring.LeaderOnly;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** The guards that check a leader's writes. The default methods serve an application without the guard's module. */
+interface LeaderFences {
+    static LeaderFences of(ConfigurableBeanFactory beans) {
+        return ClassUtils.isPresent("io.reactivelock.fencing.FencingGuard", beans.getBeanClassLoader())
+                ? Guarded.of(beans)
+                : new LeaderFences() {};
+    }
+
+    /** Advances each guard's fence to the lease's token. */
+    default Mono<Void> advance(Lease lease) {
+        return Mono.empty();
+    }
+
+    /** Reads the lock's fences, and emits one that is above the lease's token. Never fails. */
+    default Mono<Long> fenceAbove(Lease lease) {
+        return Mono.empty();
+    }
+
+    /** Returns the fence that has rejected the lease's token, if that caused the failure. */
+    default OptionalLong rejection(Lease lease, Throwable failure) {
+        return OptionalLong.empty();
+    }
+
+    /** All guards that the application uses, because a method can write to any of its databases. */
+    record Guarded(Flux<FencingGuard> guards) implements LeaderFences {
+        private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
+        private static final int MAX_CAUSES = 32;
+
+        @SuppressWarnings("unchecked")
+        static LeaderFences of(ConfigurableBeanFactory beans) {
+            return new Guarded(
+                    beans.containsBean(LockScope.GuardedScope.IF_USED)
+                            ? beans.getBean(LockScope.GuardedScope.IF_USED, Mono.class)
+                                    .flux()
+                            : Flux.fromIterable(beans.getBeanProvider(FencingGuard.class).stream()
+                                    .toList()));
+        }
+
+        @Override
+        public Mono<Void> advance(Lease lease) {
+            return guards.concatMap(guard -> guard.advance(lease.name(), lease.token()))
+                    .then();
+        }
+
+        /** A guard need not support the read. Its rejections are then noticed only when a call fails. */
+        @Override
+        public Mono<Long> fenceAbove(Lease lease) {
+            return guards.concatMapDelayError(guard -> guard.highestToken(lease.name()))
+                    .map(FencingToken::value)
+                    .filter(fence -> fence > lease.token().value())
+                    .next()
+                    .doOnError(e -> LOG.debug("Could not read the fence of election '" + lease.name() + "'", e))
+                    .onErrorComplete();
+        }
+
+        @Override
+        public OptionalLong rejection(Lease lease, Throwable failure) {
+            return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                    .limit(MAX_CAUSES)
+                    .filter(StaleTokenException.class::isInstance)
+                    .map(StaleTokenException.class::cast)
+                    .filter(stale -> stale.presented() == lease.token().value())
+                    .mapToLong(StaleTokenException::highest)
+                    .findFirst();
+        }
+    }
+}

@@ -1,0 +1,90 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.internal.FixedPeriods;
+import io.reactivelock.recipes.internal.OncePerPeriod;
+import io.reactivelock.recipes.internal.Periods;
+import io.reactivelock.spring.Locked;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.time.ZoneId;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.format.annotation.DurationFormat;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.scheduling.support.CronExpression;
+import org.springframework.util.StringUtils;
+import org.springframework.util.StringValueResolver;
+import reactor.core.publisher.Mono;
+
+/** The schedule of a {@link Locked#oncePerPeriod} method. Used only if {@code reactive-lock-recipes} is present. */
+record PeriodicJob(Method method, Scheduled trigger, OncePerPeriod once) {
+    /**
+     * Returns null if the cron trigger is disabled.
+     *
+     * @throws IllegalArgumentException if the trigger has no periods, or the store cannot record them
+     */
+    static @Nullable PeriodicJob of(Method method, LockClient locks, LockRequest request, StringValueResolver values) {
+        Set<Scheduled> triggers =
+                AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
+        if (triggers.size() != 1) {
+            throw new IllegalArgumentException(
+                    "oncePerPeriod needs exactly one @Scheduled annotation, but the method has " + triggers.size());
+        }
+        if (locks.notes().isEmpty()) {
+            throw new IllegalArgumentException("oncePerPeriod needs a store with notes to record each run; choose one"
+                    + " from docs/stores/README.md, or use onBusy = SKIP with holdAtLeast");
+        }
+        Scheduled trigger = triggers.iterator().next();
+        Periods periods = periods(trigger, values);
+        return periods == null ? null : new PeriodicJob(method, trigger, new OncePerPeriod(locks, request, periods));
+    }
+
+    private static @Nullable Periods periods(Scheduled trigger, StringValueResolver values) {
+        String cron = resolve(trigger.cron(), values);
+        if (cron.equals(Scheduled.CRON_DISABLED)) {
+            return null;
+        }
+        if (!cron.isBlank()) {
+            String zone = resolve(trigger.zone(), values);
+            return new CronPeriods(
+                    CronExpression.parse(cron),
+                    zone.isBlank()
+                            ? ZoneId.systemDefault()
+                            : StringUtils.parseTimeZoneString(zone).toZoneId());
+        }
+        if (trigger.fixedRate() >= 0) {
+            return new FixedPeriods(
+                    Duration.of(trigger.fixedRate(), trigger.timeUnit().toChronoUnit()));
+        }
+        String rate = resolve(trigger.fixedRateString(), values);
+        if (rate.isBlank()) {
+            throw new IllegalArgumentException("oncePerPeriod needs @Scheduled with cron or fixedRate, because"
+                    + " fixedDelay and one-time tasks have no periods that all instances share");
+        }
+        DurationFormat.Unit unit =
+                DurationFormat.Unit.fromChronoUnit(trigger.timeUnit().toChronoUnit());
+        return new FixedPeriods(DurationFormatterUtils.detectAndParse(rate, unit));
+    }
+
+    private static String resolve(String attribute, StringValueResolver values) {
+        return Objects.requireNonNullElse(values.resolveStringValue(attribute), "");
+    }
+
+    /** Emits whether the method may run under this lease. */
+    Mono<Boolean> claim(Lease lease) {
+        return once.claim(lease);
+    }
+
+    /** Emits a value only if the method may run under the subscriber's lease. */
+    Mono<Boolean> ifClaimed() {
+        return Mono.deferContextual(context -> claim(Lease.current(context).orElseThrow()))
+                .filter(isClaimed -> isClaimed);
+    }
+}

@@ -1,0 +1,106 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.locked.CallLocks.MethodLock;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.util.ClassUtils;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+
+/** The application's {@link Locked#oncePerPeriod} methods. Validates them, and registers their catch-up tasks. */
+final class PeriodicJobs implements SchedulingConfigurer, DisposableBean {
+    private final ConfigurableListableBeanFactory beans;
+    private final Map<String, Entry> byLockName = new ConcurrentHashMap<>();
+    private final Disposable.Composite catchUps = Disposables.composite();
+
+    private record Entry(PeriodicJob job, Class<?> beanClass, boolean catchesUp) {}
+
+    PeriodicJobs(ConfigurableListableBeanFactory beans) {
+        this.beans = beans;
+    }
+
+    /**
+     * Returns the method's job, or null if its calls are not limited to one per period.
+     *
+     * @throws InvalidLockedException if an annotation is invalid
+     */
+    @Nullable
+    PeriodicJob register(
+            Method method,
+            Class<?> targetClass,
+            List<MergedAnnotation<Locked>> annotations,
+            List<? extends MethodLock<?>> locks) {
+        if (annotations.stream().noneMatch(each -> each.getBoolean("oncePerPeriod") || each.getBoolean("catchUp"))) {
+            return null;
+        }
+        MergedAnnotation<Locked> annotation = annotations.get(0);
+        MethodLock<?> lock = locks.get(0);
+        try {
+            require(
+                    annotations.size() == 1 && lock.name().constant().isPresent(),
+                    "oncePerPeriod needs a single lock whose name has no #{...} expression");
+            require(annotation.getBoolean("oncePerPeriod"), "catchUp needs oncePerPeriod = true");
+            require(
+                    annotation.getEnum("onBusy", Locked.OnBusy.class) != Locked.OnBusy.FAIL,
+                    "oncePerPeriod skips a call that finds the lock held, which contradicts onBusy = FAIL");
+            require(
+                    ClassUtils.isPresent("io.reactivelock.recipes.LockedJob", beans.getBeanClassLoader()),
+                    "oncePerPeriod needs io.reactivelock:reactive-lock-recipes on the class path");
+            PeriodicJob job = PeriodicJob.of(
+                    method, beans.getBean(LockClient.class), lock.terms(), new EmbeddedValueResolver(beans));
+            if (job != null) {
+                Entry entry = new Entry(job, ClassUtils.getUserClass(targetClass), annotation.getBoolean("catchUp"));
+                Method owner = byLockName
+                        .computeIfAbsent(lock.terms().name(), name -> entry)
+                        .job()
+                        .method();
+                require(
+                        owner.equals(method),
+                        "oncePerPeriod needs a separate lock name for each job, but "
+                                + ClassUtils.getQualifiedMethodName(owner) + " uses the same name");
+            }
+            return job;
+        } catch (IllegalArgumentException e) {
+            throw InvalidLockedException.of(annotation, method, e, "Correct the job as docs/jobs.md describes.");
+        }
+    }
+
+    private static void require(boolean condition, String rule) {
+        if (!condition) {
+            throw new IllegalArgumentException(rule);
+        }
+    }
+
+    /** Spring calls this only if scheduling is enabled, so a test slice without scheduling runs no job. */
+    @Override
+    public void configureTasks(ScheduledTaskRegistrar registrar) {
+        byLockName.values().stream().filter(Entry::catchesUp).forEach(entry -> {
+            for (String name : beans.getSingletonNames()) {
+                Object bean = beans.getSingleton(name);
+                if (bean != null && entry.beanClass().isAssignableFrom(AopProxyUtils.ultimateTargetClass(bean))) {
+                    CatchUp catchUp = new CatchUp(registrar, entry.job(), bean);
+                    catchUps.add(catchUp);
+                    registrar.addOneTimeTask(catchUp, Duration.ZERO);
+                }
+            }
+        });
+    }
+
+    @Override
+    public void destroy() {
+        catchUps.dispose();
+    }
+}
