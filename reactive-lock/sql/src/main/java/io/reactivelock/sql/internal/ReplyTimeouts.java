@@ -19,7 +19,7 @@ import reactor.core.scheduler.Schedulers;
  */
 public final class ReplyTimeouts {
     private final Duration length;
-    private final Scheduler scheduler = Schedulers.parallel();
+    private volatile Scheduler scheduler = Schedulers.parallel();
 
     /** The sentinel of the circular list. This object's monitor guards the fields of all waits. */
     private final Wait ends = new Wait() {
@@ -73,7 +73,7 @@ public final class ReplyTimeouts {
 
     /** Begins a wait, unless it has already ended. */
     public void begin(Wait wait) {
-        if (append(wait, now() + length.toNanos())) {
+        if (append(wait)) {
             arm(length.toNanos());
         }
     }
@@ -109,15 +109,27 @@ public final class ReplyTimeouts {
     }
 
     /** Returns whether the caller must arm the timer. */
-    private synchronized boolean append(Wait wait, long due) {
+    private synchronized boolean append(Wait wait) {
         if (wait.ended) {
             return false;
         }
-        wait.due = due;
+        if (scheduler.isDisposed()) {
+            replaceScheduler();
+        }
+        wait.due = now() + length.toNanos();
         wait.linkBetween(ends.previous, ends);
         boolean arm = !armed;
         armed = true;
         return arm;
+    }
+
+    /** Restarts all waits on the current scheduler. A disposed one has dropped its sweep, and may have another clock. */
+    private void replaceScheduler() {
+        scheduler = Schedulers.parallel();
+        armed = false;
+        for (Wait wait = ends.next; wait != ends; wait = wait.next) {
+            wait.due = now() + length.toNanos();
+        }
     }
 
     private synchronized @Nullable Wait takeOver(long now) {

@@ -6,6 +6,7 @@ import io.reactivelock.ChangesJvm;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
@@ -32,6 +33,22 @@ class ReplyTimeoutsTest {
         assertThat(timeouts.size()).isEqualTo(1);
         slow.dispose();
         assertThat(timeouts.size()).isZero();
+    }
+
+    @Test
+    void keepsFiringAfterItsSchedulerWasReplaced() { // G7
+        VirtualTimeScheduler first = VirtualTimeScheduler.getOrSet();
+        first.advanceTimeBy(Duration.ofDays(1));
+        ReplyTimeouts timeouts = new ReplyTimeouts(LENGTH);
+        List<Throwable> errors = new ArrayList<>();
+        timeouts.limit(Mono.never()).subscribe(null, errors::add);
+
+        first.dispose();
+        VirtualTimeScheduler second = VirtualTimeScheduler.getOrSet();
+        timeouts.limit(Mono.never()).subscribe(null, errors::add);
+        second.advanceTimeBy(LENGTH);
+
+        assertThat(errors).hasSize(2).hasOnlyElementsOfType(TimeoutException.class);
     }
 
     @Test
