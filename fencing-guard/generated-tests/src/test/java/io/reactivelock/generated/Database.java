@@ -22,6 +22,7 @@ import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.sqlclient.ClientBuilder;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
+import java.net.InetSocketAddress;
 import java.net.URLEncoder;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -32,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -58,19 +60,28 @@ public final class Database implements AutoCloseable {
     }
 
     public static Database create(Pair pair) throws SQLException {
+        return create(pair, UnaryOperator.identity());
+    }
+
+    /** Creates a database whose clients all connect to the address that the route returns, such as a proxy's. */
+    public static Database create(Pair pair, UnaryOperator<InetSocketAddress> route) throws SQLException {
         return switch (pair.server()) {
-            case POSTGRESQL -> onPostgres(pair, PostgresServer.shared());
-            case MARIADB -> onMySql(pair, MySqlServer.shared(MySqlFlavour.MARIADB));
-            case MYSQL -> onMySql(pair, MySqlServer.shared(MySqlFlavour.MYSQL));
+            case POSTGRESQL -> onPostgres(pair, PostgresServer.shared(), route);
+            case MARIADB -> onMySql(pair, MySqlServer.shared(MySqlFlavour.MARIADB), route);
+            case MYSQL -> onMySql(pair, MySqlServer.shared(MySqlFlavour.MYSQL), route);
         };
     }
 
-    private static Database onPostgres(Pair pair, PostgresServer server) throws SQLException {
+    private static Database onPostgres(Pair pair, PostgresServer server, UnaryOperator<InetSocketAddress> route)
+            throws SQLException {
+        InetSocketAddress target = route.apply(InetSocketAddress.createUnresolved(server.host(), server.port()));
+        String hostAndPort = target.getHostString() + ":" + target.getPort();
+        String r2dbcUrl = server.r2dbcUrl().replace(server.host() + ":" + server.port(), hostAndPort);
         String schema = "generated_" + Long.toHexString(UUID.randomUUID().getLeastSignificantBits());
-        String address = server.host() + ":" + server.port() + "/" + server.database();
+        String address = hostAndPort + "/" + server.database();
         PgConnectOptions options = new PgConnectOptions()
-                .setHost(server.host())
-                .setPort(server.port())
+                .setHost(target.getHostString())
+                .setPort(target.getPort())
                 .setDatabase(server.database())
                 .setUser(server.username())
                 .setPassword(server.password())
@@ -83,15 +94,17 @@ public final class Database implements AutoCloseable {
                 DriverManager.getConnection(jdbcUrl),
                 jdbcUrl,
                 // by default, the driver keeps every statement prepared, and a long run has millions
-                server.r2dbcUrl() + (server.r2dbcUrl().contains("?") ? "&" : "?") + "schema=" + schema
+                r2dbcUrl + (r2dbcUrl.contains("?") ? "&" : "?") + "schema=" + schema
                         + "&preparedStatementCacheQueries=256",
                 () -> PgBuilder.pool().connectingTo(options));
         database.execute("CREATE SCHEMA " + schema);
         return database;
     }
 
-    private static Database onMySql(Pair pair, MySqlServer server) throws SQLException {
-        MySqlDatabase database = server.newDatabase();
+    private static Database onMySql(Pair pair, MySqlServer server, UnaryOperator<InetSocketAddress> route)
+            throws SQLException {
+        InetSocketAddress target = route.apply(InetSocketAddress.createUnresolved(server.host(), server.port()));
+        MySqlDatabase database = server.newDatabase().at(target.getHostString(), target.getPort());
         return new Database(
                 pair,
                 database.connect(),

@@ -101,8 +101,9 @@ public final class ApplicationTransaction<C> {
         return new ApplicationTransaction<>(chain, notes, what, link);
     }
 
+    /** Returns monotonic milliseconds. Reactor reads the wall clock for every unit except nanoseconds. */
     private static long now() {
-        return Schedulers.immediate().now(TimeUnit.MILLISECONDS);
+        return TimeUnit.NANOSECONDS.toMillis(Schedulers.immediate().now(TimeUnit.NANOSECONDS));
     }
 
     /** Returns the gate of the application's requests. The commit and the rollback revoke it. */
@@ -455,12 +456,19 @@ public final class ApplicationTransaction<C> {
 
     private Mono<Void> sendCommit(Mono<Void> ofDriver) {
         notes.choseLevel(null);
-        Mono<Void> commit = entries.commit(link.pendingCalls().during(ofDriver));
+        Mono<Void> commit = entries.commit(link.pendingCalls().during(ofDriver)).doOnError(this::markIfUnknown);
         if (!turns.exist()) {
             return commit;
         }
         turns.committing();
         return commit.doOnError(this::noteIfUnknown).doOnSuccess(done -> turns.end());
+    }
+
+    /** Frameworks translate the driver's exception by its type, so an unknown outcome only adds a marker. (E9) */
+    private void markIfUnknown(Throwable error) {
+        if (!(error instanceof FencingException) && FencingException.hasUnknownOutcome(ofCommit(error))) {
+            FailureReason.OUTCOME_UNKNOWN.attachTo(error);
+        }
     }
 
     /**

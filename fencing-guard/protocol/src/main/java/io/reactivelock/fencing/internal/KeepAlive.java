@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
@@ -70,12 +71,13 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
         if (allowed == null || allowed.signs() == 0) {
             return () -> {};
         }
+        Mono<Reply> request = session.whileInTransaction(Sql.of(sign));
         return timer.startLater(() -> Flux.interval(allowed.interval().minus(timer.length()), allowed.interval())
                 .take(allowed.signs())
                 .onBackpressureDrop()
-                .takeWhile(tick -> !remaining.get().isZero() && session.state() != SqlSession.State.AUTO_COMMIT)
-                .concatMap(tick -> session.send(Sql.of(sign)).cache())
-                .takeWhile(isOpen)
+                .takeWhile(tick -> !remaining.get().isZero())
+                .concatMap(tick -> request.filter(isOpen).hasElement().cache())
+                .takeWhile(Boolean::booleanValue)
                 // the connection is closed or its transaction has failed, and its user gets that error
                 .onErrorComplete()
                 .subscribe());

@@ -15,6 +15,7 @@ import io.reactivelock.fencing.r2dbc.R2dbcSubject.R2dbcSession;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.ReplyDelay;
+import io.reactivelock.testservers.TcpFaults;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
@@ -40,6 +41,40 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
 
     protected R2dbcContract(GuardPair<D> pair) {
         super(pair);
+    }
+
+    @Test
+    void marksTheDriversErrorAfterALostCommitReply() { // E9
+        TcpProxy proxy = proxy();
+        R2dbcSubject distant = (R2dbcSubject) behind(proxy, 1);
+        CheckedConnections checked = new CheckedConnections(distant.pool(), context -> null);
+        LockClient locks = LockClient.create(InMemoryLockBackend.create());
+        Function<Connection, Mono<Void>> transaction = connection -> Mono.from(connection.beginTransaction())
+                .then(Database.run(connection, "INSERT INTO log (resource) VALUES ('" + resource + "')"))
+                .then(Mono.fromRunnable(() -> cutAtTheCommitReply(proxy)))
+                .then(Mono.from(connection.commitTransaction()));
+
+        Throwable error = failure(distant.guard()
+                .withLock(
+                        locks,
+                        LockRequest.of(resource).leaseTime(Duration.ofHours(1)),
+                        lease -> Mono.usingWhen(
+                                checked.create(distant.pool().create()), transaction, Connection::close)));
+
+        assertThat(written()).isOne();
+        assertThat(error).isNotInstanceOf(FencingException.class);
+        assertThat(FencingException.hasUnknownOutcome(new IllegalStateException(error)))
+                .isTrue();
+        assertThat(FencingException.hasUnknownOutcome(new IllegalStateException()))
+                .isFalse();
+        await(locks.close());
+    }
+
+    /** Lets earlier replies pass, because the guard tests a connection that has been idle before it commits. */
+    private void cutAtTheCommitReply(TcpProxy proxy) {
+        Mono.defer(() -> proxy.whenReplyBytes(proxy.replyBytes() + 1))
+                .repeat(() -> written() == 0)
+                .subscribe(null, null, () -> proxy.cut(TcpFaults.Cut.RESET));
     }
 
     /** Compares an application's write under a lease with a transaction that has no lease. */

@@ -22,6 +22,9 @@ public enum FailureReason {
     TRANSACTION_ABORTED,
     /** The user's work has ended the guard's transaction, or has tried to. */
     TRANSACTION_ENDED_BY_WORK,
+    /** A commit has failed with the driver's own exception, and may still have taken effect. */
+    OUTCOME_UNKNOWN,
+
     /** The result of an operation does not fit its column. */
     RESULT_TOO_LONG;
 

@@ -16,7 +16,8 @@ final class ConnectionLender extends Lender<BorrowedConnection> {
      */
     ConnectionLender(ConnectionFactory pool, ReplyTimeouts connecting, ReplyTimeouts replies) {
         super(
-                Mono.<Connection>defer(() -> Mono.from(pool.create()))
+                // Mono.from would cancel a Flux at its first value, and r2dbc-pool would take the connection back.
+                Mono.<Connection>defer(() -> Mono.fromDirect(pool.create()))
                         .map(connection -> new BorrowedConnection(connection, replies)),
                 connecting);
         this.replies = replies;

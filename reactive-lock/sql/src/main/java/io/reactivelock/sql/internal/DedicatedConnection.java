@@ -93,7 +93,7 @@ public final class DedicatedConnection {
      */
     private void open(CompletableFuture<Connection> attempt) {
         timeouts.limit(Mono.fromFuture(attempt, true)).subscribe(null, attempt::completeExceptionally);
-        Mono.<Connection>defer(() -> Mono.from(factory.create()))
+        Mono.<Connection>defer(() -> Mono.fromDirect(factory.create()))
                 .subscribe(
                         opened -> {
                             MySqlDrivers.repairQueue(opened);

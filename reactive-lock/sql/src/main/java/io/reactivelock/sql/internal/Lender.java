@@ -7,7 +7,6 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
-import reactor.core.publisher.Operators;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 import reactor.util.context.Context;
@@ -209,7 +208,8 @@ public class Lender<B extends Borrowed> {
         private void signal(B lent, @Nullable Throwable error) {
             if (lent.isCancelled()) {
                 if (error != null && !(error instanceof Borrowed.Cancelled)) {
-                    Operators.onErrorDropped(error, context);
+                    // A cancellation causes such errors itself: it interrupts statements and releases the lock.
+                    LOG.debug("A database call has failed after its cancellation", error);
                 }
             } else if (error != null) {
                 sink.error(error);

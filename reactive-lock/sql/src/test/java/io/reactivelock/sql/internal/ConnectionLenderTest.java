@@ -17,6 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
@@ -75,6 +76,19 @@ class ConnectionLenderTest {
 
         assertThat(events).containsExactly("returned", "returned");
         assertThat(timeouts.size()).isZero();
+    }
+
+    @Test
+    @DisplayName("C5: work that fails after its cancellation reports no dropped error")
+    void dropsNoErrorAfterACancel() {
+        Hooks.onErrorDropped(events::add);
+        grant.tryEmitValue(pooled);
+        lender.lend(borrowed -> reply.asMono()).subscribe().dispose();
+
+        reply.tryEmitError(new IllegalStateException("the statement was interrupted"));
+
+        returned.tryEmitEmpty();
+        assertThat(events).isNotEmpty().noneMatch(Throwable.class::isInstance);
     }
 
     @Test

@@ -15,6 +15,7 @@ import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.Row;
 import io.vertx.sqlclient.RowSet;
 import io.vertx.sqlclient.SqlConnection;
+import io.vertx.sqlclient.Transaction;
 import io.vertx.sqlclient.Tuple;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,7 @@ class ClientSession implements SqlSession<SqlConnection> {
     private final Promise<Void> ended = Promise.promise();
     private volatile @Nullable Throwable closeReason;
     private volatile boolean isSevered;
+    private volatile boolean isClosed;
     private volatile @Nullable Pool ownPool;
 
     ClientSession(ClientPool pool, SqlConnection connection) {
@@ -63,6 +65,20 @@ class ClientSession implements SqlSession<SqlConnection> {
                     .map(this::read)
                     .onComplete(read -> sink.success(read), e -> sink.error(explained(e)));
         });
+    }
+
+    /**
+     * The client lets a closed connection send in the transaction of its next user. The test runs on the socket's event
+     * loop, so that no such user can get ahead of the request.
+     */
+    @Override
+    public Mono<Reply> whileInTransaction(Sql statement) {
+        Transaction transaction = connection.transaction();
+        return Mono.<Void>create(sink -> ClientInternals.context(identity)
+                        .ifPresentOrElse(loop -> loop.runOnContext(onLoop -> sink.success()), sink::success))
+                .then(Mono.defer(() -> isClosed || connection.transaction() != transaction
+                        ? Mono.empty()
+                        : SqlSession.super.whileInTransaction(statement)));
     }
 
     /** The server stops at the first error of a text. */
@@ -161,6 +177,7 @@ class ClientSession implements SqlSession<SqlConnection> {
     /** A severed connection returns only after the pool has seen it close, so that it is not reused. */
     @Override
     public void close(boolean isUnusable, Context context, Runnable then) {
+        isClosed = true;
         Pool own = ownPool;
         if (own != null) {
             if (isUnusable) {

@@ -35,6 +35,14 @@ public interface SqlSession<C> extends PhysicalConnection {
      */
     Mono<Reply> send(Sql statement);
 
+    /**
+     * Returns a request that a timer can repeat during the current transaction. It completes empty after that
+     * transaction, and must not reach the connection's next user. (G7)
+     */
+    default Mono<Reply> whileInTransaction(Sql statement) {
+        return Mono.defer(() -> state() == State.AUTO_COMMIT ? Mono.empty() : send(statement));
+    }
+
     /** Sends statements without parameters until one fails, and emits the last reply. */
     Mono<Reply> sendAll(List<String> statements);
 

@@ -13,8 +13,9 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Closes a connection that its borrower has lost. Spring never closes a connection after a cancel inside REQUIRES_NEW,
- * or after a statement in the Context of an ended transaction, and a lost lease causes both.
+ * Closes a connection that Spring has leaked. It does so after a cancellation inside REQUIRES_NEW or just after BEGIN,
+ * and after a statement in the Context of an ended transaction. {@link ConnectionAcquisition} ensures that the pool has
+ * not taken the connection back in the meantime.
  */
 final class Abandonment {
     private static final Logger LOG = Loggers.getLogger(Abandonment.class);
@@ -43,9 +44,9 @@ final class Abandonment {
                 .next()
                 .subscribe(abandoned -> {
                     LOG.info(
-                            "Returning a connection to its pool, because it is unused since the end of lock '{}'. Spring"
-                                    + " loses a connection when a call is cancelled while its transaction begins. Nothing"
-                                    + " was committed, and no action is needed",
+                            "Closing a connection that has been unused since lock '{}' ended, and rolling back its"
+                                    + " open transaction. Spring does not close a connection after some cancellations,"
+                                    + " such as one inside REQUIRES_NEW",
                             FencingGuardException.excerpt(lock));
                     close.subscribe();
                 })));

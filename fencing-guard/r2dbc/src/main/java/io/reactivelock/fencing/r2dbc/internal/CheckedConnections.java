@@ -68,13 +68,17 @@ public final class CheckedConnections {
     public Mono<Connection> create(Publisher<? extends Connection> request) {
         return Mono.deferContextual(context -> {
             FencedLeases.Chain<Connection> chain = leases.in(context);
-            return chain == null
-                    ? Mono.from(request)
-                    : chain.limit(Mono.<Connection>from(request))
-                            .contextWrite(Lender::exempt) // a factory below a pool must not check the same connection
-                            .map(connection -> leased(connection) != null
+            if (chain == null) {
+                return Mono.fromDirect(request);
+            }
+            // A factory below a pool must not check the same connection.
+            return new ConnectionAcquisition(
+                    Mono.<Connection>fromDirect(request).contextWrite(Lender::exempt),
+                    chain.limit(Mono.never()),
+                    connection -> Mono.just(
+                            leased(connection) != null
                                     ? connection
-                                    : LeasedHandle.of(lease(connection, chain, context)));
+                                    : LeasedHandle.of(lease(connection, chain, context))));
         });
     }
 
@@ -98,18 +102,21 @@ public final class CheckedConnections {
         return isOneDatabase && !leases.hasSeveralSchemas();
     }
 
-    /** Limits the wait for a connection that {@link #follow} is to get, and keeps the factories below from checking it. */
-    public Mono<Connection> borrow(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
-        return limit(request, tokens).contextWrite(Lender::exempt);
-    }
-
-    /** Fails a holder's request for a connection at the silence limit. */
-    public Mono<Connection> limit(Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
-        return Mono.deferContextual(context -> chain(tokens, context).limit(Mono.<Connection>from(request)));
+    /**
+     * Acquires a connection for a holder within the silence limit. A cancellation does not interrupt the preparation.
+     *
+     * @param prepare may call {@link #follow}, and must close the connection if it fails
+     */
+    public Mono<Connection> acquire(
+            Mono<Connection> request,
+            SortedMap<String, FencingToken> tokens,
+            Function<Connection, Mono<Connection>> prepare) {
+        return Mono.deferContextual(context ->
+                new ConnectionAcquisition(request, chain(tokens, context).limit(Mono.never()), prepare));
     }
 
     /**
-     * Fences a connection that was just borrowed, under leases that may have advanced only in other databases. An
+     * Fences a connection inside {@link #acquire}, under leases that may have advanced only in other databases. An
      * error closes the connection.
      */
     public Mono<Connection> follow(Connection borrowed, SortedMap<String, FencingToken> tokens) {
@@ -151,7 +158,7 @@ public final class CheckedConnections {
         return leased == null ? check.apply(connection) : leased.ownCheck(check);
     }
 
-    private static @Nullable LeasedConnection leased(Connection connection) {
+    static @Nullable LeasedConnection leased(Connection connection) {
         if (Proxy.isProxyClass(connection.getClass())
                 && Proxy.getInvocationHandler(connection) instanceof LeasedHandle handle) {
             return handle.connection();

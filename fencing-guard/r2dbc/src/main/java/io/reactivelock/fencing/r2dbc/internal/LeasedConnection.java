@@ -23,6 +23,7 @@ import io.reactivelock.fencing.r2dbc.internal.R2dbcHandle.Origin;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -62,7 +63,12 @@ final class LeasedConnection {
     private final AtomicInteger rollbacks = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
     private final Abandonment abandonment = new Abandonment();
+    private final boolean isOfFramework;
     private volatile boolean isClosed;
+    private volatile boolean isCancelled;
+
+    /** Whether the close has had its turn. The connection may then have another user, so no later turn sends. (G7) */
+    private volatile boolean isReleased;
 
     /** Changed only in a turn. */
     private volatile ApplicationTransaction<Connection> current;
@@ -73,6 +79,7 @@ final class LeasedConnection {
     LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, @Nullable ReplyTimeouts firstLook) {
         this.real = real;
         this.chain = chain;
+        this.isOfFramework = firstLook != null;
         this.current = chain.on(real, notes);
         this.state = new ConnectionState(
                 session().pool().isMySql() && !PooledConnections.bare(real).isAutoCommit());
@@ -89,7 +96,7 @@ final class LeasedConnection {
 
     /** Advances the fences that this database lacks, before the borrower gets the connection. */
     Mono<Void> follow(SortedMap<String, FencingToken> tokens) {
-        return turns.run(() -> usable().then(Mono.defer(() -> current.lacking(tokens)))
+        return inTurn(() -> usable().then(Mono.defer(() -> current.lacking(tokens)))
                 .flatMap(current::advance)
                 .onErrorResume(
                         e -> current.rollBack(Mono.empty()).onErrorComplete().then(Mono.error(e))));
@@ -186,7 +193,7 @@ final class LeasedConnection {
         Mono<Flux<Object>> routed = Mono.create(sink -> {
             boolean isBehindRollback = queue == turns && rollbacks.get() > 0;
             new RequestInTurn(sink).start(queue, turn -> {
-                if (isBehindRollback && request.statement().mayWrite() && !state.hasBegun()) {
+                if (isReleased || (isBehindRollback && request.statement().mayWrite() && !state.hasBegun())) {
                     throw gate().late();
                 }
                 return OptionalSteps.then(prepare.get(), () -> route(harmless(request), turn));
@@ -216,8 +223,8 @@ final class LeasedConnection {
     }
 
     /** A request can lose a race with the close after {@link #unlessClosed}, and then has its turn behind it. */
-    private boolean isGone() {
-        return isClosed && gate().isRevoked();
+    private Mono<Void> inTurn(Supplier<Mono<Void>> step) {
+        return turns.run(() -> isReleased ? Mono.error(gate().late()) : step.get());
     }
 
     private Mono<Void> usable() {
@@ -225,9 +232,6 @@ final class LeasedConnection {
     }
 
     private Mono<Void> usableFor(UserStatement next) {
-        if (isGone() && !isBroken()) {
-            return Mono.error(gate().late());
-        }
         return isBroken()
                 ? current.unlessDoomed()
                         .then(Mono.error(() -> FenceErrors.closedBeforeCommit("statement under a lock")))
@@ -296,7 +300,7 @@ final class LeasedConnection {
 
     /** r2dbc-mariadb sends the rest of a series even after a deadlock, and the bare session commits that rest. */
     private Mono<Void> afterSeries() {
-        return current.isUndone() ? turns.run(this::afterDeadlock) : Mono.empty();
+        return current.isUndone() && !isClosed ? inTurn(this::afterDeadlock) : Mono.empty();
     }
 
     /** Returns to auto-commit if a deadlock has done that to the bare session. Statements behind it may have run. */
@@ -342,17 +346,17 @@ final class LeasedConnection {
 
     Mono<Void> ownCheck(Function<Connection, Mono<Void>> check) {
         Mono<Void> onReal = check.apply(real);
-        return unlessClosed(turns.run(() -> usable().then(Mono.defer(() -> isInTransaction()
+        return unlessClosed(inTurn(() -> usable().then(Mono.defer(() -> isInTransaction()
                 ? current.before(UserStatement.JOINING, state.isReadOnly()).then(current.ownCheck(onReal))
                 : onReal))));
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
-        return unlessClosed(turns.run(() -> OptionalSteps.then(afterDeadlock(), () -> beginNow(definition))));
+        return unlessClosed(inTurn(() -> OptionalSteps.then(afterDeadlock(), () -> beginNow(definition))));
     }
 
     private Mono<Void> beginNow(@Nullable TransactionDefinition definition) {
-        if (isBroken() || isGone()) {
+        if (isBroken()) {
             return usable();
         }
         // r2dbc-mariadb decides here whether it sends a BEGIN, and would later count the guard's requests.
@@ -368,7 +372,7 @@ final class LeasedConnection {
     Mono<Void> commit() {
         return unlessClosed(Mono.defer(() -> {
             boolean isQueued = (!turns.isFree() || !gate().isIdle()) && !chain.hasEnded();
-            return turns.run(() -> isQueued ? commitUnlessLost() : commitNow());
+            return inTurn(() -> isQueued ? commitUnlessLost() : commitNow());
         }));
     }
 
@@ -393,12 +397,14 @@ final class LeasedConnection {
     }
 
     Mono<Void> rollBack() {
-        return unlessClosed(Mono.defer(() -> {
+        Mono<Void> rollback = unlessClosed(Mono.defer(() -> {
             rollbacks.incrementAndGet();
-            return turns.run(() -> Mono.defer(
+            return inTurn(() -> Mono.defer(
                             () -> isBroken() ? Mono.<Void>empty() : endNow(current.rollBack(rollbackOfDriver())))
                     .doOnTerminate(rollbacks::decrementAndGet));
         }));
+        // The application's own cleanup can follow the close that its cancellation has started.
+        return Mono.defer(() -> isCancelled ? closing : rollback);
     }
 
     private Mono<Void> endNow(Mono<Void> end) {
@@ -423,7 +429,7 @@ final class LeasedConnection {
     }
 
     Mono<Void> setAutoCommit(boolean value) {
-        return unlessClosed(turns.run(() ->
+        return unlessClosed(inTurn(() ->
                 OptionalSteps.then(learnMode(), () -> changesNothing(value) ? Mono.empty() : switchAutoCommit(value))));
     }
 
@@ -461,15 +467,31 @@ final class LeasedConnection {
         return closing;
     }
 
+    /** Closes this connection in place of its pool. One without a pool stays open, unless a framework would leak it. */
+    Mono<Void> closeAfterCancel() {
+        isCancelled = isOfFramework || !R2dbcDrivers.isOfDriver(real);
+        return isCancelled ? closing : Mono.empty();
+    }
+
+    /** Interrupts the running statement, unless that can belong to the connection's next user. */
+    Mono<Void> cancelRequest(Publisher<?> ofDriver) {
+        return Mono.defer(() -> isClosed ? Mono.empty() : Mono.from(ofDriver).then());
+    }
+
     /** Rolls back an open transaction, which a pool would pass on after a cancelled begin. */
     private Mono<Void> closeOnce() {
         isClosed = true;
         abandonment.stop();
         // After a commit nothing is left to wait for, and no later request can start.
-        if (turns.isFree() && !needsRollback() && OptionalSteps.isNothing(gate().closeNow())) {
+        if (turns.runIfFree(() -> isReleased = true)
+                && !needsRollback()
+                && OptionalSteps.isNothing(gate().closeNow())) {
             return giveBack(isUnusable());
         }
-        Mono<Void> cleaned = turns.run(() -> needsRollback() ? rollBackAtClose() : gate().close());
+        Mono<Void> cleaned = turns.run(() -> {
+            isReleased = true;
+            return needsRollback() ? rollBackAtClose() : gate().close();
+        });
         return chain.timeouts()
                 .limit(cleaned)
                 .then(Mono.fromSupplier(this::isUnusable))
@@ -478,7 +500,9 @@ final class LeasedConnection {
     }
 
     private Mono<Void> rollBackAtClose() {
-        current.warnOfOpenWrites();
+        if (!isCancelled) {
+            current.warnOfOpenWrites();
+        }
         return current.rollBack(rollbackOfDriver());
     }
 
@@ -491,6 +515,7 @@ final class LeasedConnection {
     }
 
     private Mono<Void> giveBack(boolean isUnusable) {
+        isReleased = true; // a close that has timed out has not had its turn
         if (turns.isFree()) { // a commit that outlasts the close ends its turns itself
             current.endTurns();
         }

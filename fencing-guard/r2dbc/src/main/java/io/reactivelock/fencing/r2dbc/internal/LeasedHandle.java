@@ -70,7 +70,8 @@ final class LeasedHandle extends Handle {
             }
             case "close" -> connection.close();
             case "validate" -> connection.validate((ValidationDepth) Objects.requireNonNull(arguments[0], "depth"));
-            case "getNotifications", "cancelRequest" -> method.invoke(target, arguments);
+            case "cancelRequest" -> connection.cancelRequest((Publisher<?>) method.invoke(target, arguments));
+            case "getNotifications" -> method.invoke(target, arguments);
             case "createStatement" -> {
                 Object created = method.invoke(R2dbcHandle.receiver(real, method, connection.gate()), arguments);
                 RecordedStatement calls = new RecordedStatement(connection, String.valueOf(arguments[0]));

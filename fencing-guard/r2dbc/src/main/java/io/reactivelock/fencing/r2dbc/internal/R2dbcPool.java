@@ -83,7 +83,8 @@ public final class R2dbcPool implements SqlPool<Connection> {
     }
 
     private Mono<SqlSession<Connection>> borrow(ConnectionFactory from) {
-        return Mono.<Connection>defer(() -> Mono.from(from.create()))
+        // Mono.from would cancel a Flux at its first value, and r2dbc-pool would then take the connection back.
+        return Mono.<Connection>defer(() -> Mono.fromDirect(from.create()))
                 .map(connection -> new R2dbcSession(this, connection, true));
     }
 

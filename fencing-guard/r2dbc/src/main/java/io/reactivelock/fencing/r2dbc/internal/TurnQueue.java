@@ -38,6 +38,15 @@ final class TurnQueue {
         return !isTaken && waiting.isEmpty();
     }
 
+    /** Runs a short action and returns true, unless a step has the turn or waits for it. Later steps see its effect. */
+    synchronized boolean runIfFree(Runnable action) {
+        boolean isFree = isFree();
+        if (isFree) {
+            action.run();
+        }
+        return isFree;
+    }
+
     private void drain() {
         synchronized (this) {
             if (isDraining) {

@@ -43,7 +43,7 @@ public final class PooledConnections {
     private record Beside(ConnectionFactory pool) implements ConnectionFactory {
         @Override
         public Mono<Connection> create() {
-            return Mono.defer(() -> Mono.from(bare(pool).create()));
+            return Mono.defer(() -> Mono.fromDirect(bare(pool).create()));
         }
 
         @Override

@@ -14,6 +14,7 @@ import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.reactivestreams.Publisher;
@@ -64,7 +65,7 @@ final class R2dbcPoolFence extends PoolFence {
                             .noteUse(() -> Lease.current(context).map(Lease::token).stream()
                                     .toList());
                 }
-                return Mono.from(request);
+                return Mono.fromDirect(request);
             }
             List<Connection> ofRouter = context.getOrDefault(R2dbcPoolFence.class, null);
             Mono<Connection> loan = lendToHolder(request, tokens);
@@ -75,17 +76,20 @@ final class R2dbcPoolFence extends PoolFence {
     private Mono<Connection> lendToHolder(
             Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
         if (access().state() == PoolState.EXCLUDED) {
-            return Mono.<Connection>from(request).contextWrite(Lender::exempt);
+            return Mono.<Connection>fromDirect(request).contextWrite(Lender::exempt);
         }
         if (isWrapper()) {
-            return routed(request, tokens, true);
+            return asWriter(routed(request, tokens, true));
         }
         if (checked.hasAdvanced(tokens) && !mayMixServers()) {
             return used(checked.create(request), tokens);
         }
-        return (isOneDatabase() ? pools.setUp(this) : Mono.<Void>empty())
-                .then(checked.borrow(isOneDatabase() ? request : asWriter(request), tokens))
-                .flatMap(connection -> Uncancelled.orUndo(judged(connection, tokens), Connection::close));
+        // A factory below this one must not check the same connection.
+        Mono<Connection> acquired = checked.acquire(
+                Mono.<Connection>fromDirect(request).contextWrite(Lender::exempt),
+                tokens,
+                connection -> judged(connection, tokens));
+        return isOneDatabase() ? pools.setUp(this).then(acquired) : asWriter(acquired);
     }
 
     /**
@@ -94,19 +98,17 @@ final class R2dbcPoolFence extends PoolFence {
     private Mono<Connection> routed(
             Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens, boolean mayRepeat) {
         List<Connection> fromBelow = new CopyOnWriteArrayList<>();
+        Mono<Connection> tracked = Mono.<Connection>fromDirect(request)
+                .contextWrite(context -> context.put(R2dbcPoolFence.class, fromBelow));
         // A target has no fence before its first connection, so the router limits the wait too.
-        return checked.limit(asWriter(request), tokens)
-                .contextWrite(context -> context.put(R2dbcPoolFence.class, fromBelow))
-                .flatMap(connection -> {
-                    if (!fromBelow.isEmpty() && mayBeAmong(connection, fromBelow)) {
-                        return Mono.just(connection);
-                    }
-                    return Uncancelled.orUndo(
-                            mayRepeat && fenceNewTargets.getAsBoolean()
-                                    ? Mono.from(connection.close()).then(routed(factory.create(), tokens, false))
-                                    : judged(connection, tokens),
-                            Connection::close);
-                });
+        return checked.acquire(tracked, tokens, connection -> {
+            if (!fromBelow.isEmpty() && mayBeAmong(connection, fromBelow)) {
+                return Mono.just(connection);
+            }
+            return mayRepeat && fenceNewTargets.getAsBoolean()
+                    ? Mono.from(connection.close()).then(routed(factory.create(), tokens, false))
+                    : judged(connection, tokens);
+        });
     }
 
     /** A router can borrow a connection only to look up its target. An opaque wrapper may hide any connection. */
@@ -120,15 +122,21 @@ final class R2dbcPoolFence extends PoolFence {
     }
 
     /** Asks a router for the connection of a writer, so that it does not choose a replica for a holder. */
-    private static Mono<Connection> asWriter(Publisher<? extends Connection> request) {
+    private static Mono<Connection> asWriter(Mono<Connection> request) {
         return Mono.deferContextual(context -> {
             TransactionContext transaction = context.getOrDefault(TransactionContext.class, null);
             if (transaction == null || !transaction.isCurrentTransactionReadOnly()) {
-                return Mono.from(request);
+                return request;
             }
             transaction.setCurrentTransactionReadOnly(false);
-            return Mono.using(
-                    () -> transaction, any -> Mono.from(request), own -> own.setCurrentTransactionReadOnly(true));
+            // Mono.using would swallow a cancellation during BEGIN, which must return the connection.
+            AtomicBoolean isRestored = new AtomicBoolean();
+            Runnable restore = () -> {
+                if (!isRestored.getAndSet(true)) {
+                    transaction.setCurrentTransactionReadOnly(true);
+                }
+            };
+            return request.doOnTerminate(restore).doOnCancel(restore);
         });
     }
 
@@ -184,7 +192,10 @@ final class R2dbcPoolFence extends PoolFence {
 
     @Override
     public Mono<Void> ask() {
-        return Mono.usingWhen(Mono.defer(() -> Mono.from(factory.create())), this::accessOf, Connection::close)
+        // The cache keeps a caller's timeout away from the pool, which would take the connection back during the query.
+        return Mono.defer(() -> Mono.usingWhen(
+                                Mono.<Connection>fromDirect(factory.create()), this::accessOf, Connection::close)
+                        .cache())
                 .contextWrite(Lender::exempt)
                 .then();
     }

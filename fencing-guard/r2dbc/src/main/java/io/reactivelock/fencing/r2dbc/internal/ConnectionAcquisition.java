@@ -1,0 +1,160 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Connection;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.reactivestreams.Subscription;
+import reactor.core.CoreSubscriber;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Operators;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+import reactor.util.context.Context;
+
+/**
+ * Acquires and prepares a connection for a lock holder, and keeps cancellations away from the pool. (G7)
+ *
+ * <p>r2dbc-pool takes a connection back when its request is cancelled, even after it has emitted that connection, and
+ * without closing its handle. Spring relies on this when a call is cancelled during {@code BEGIN}. A
+ * {@link LeasedConnection} could not notice it, so its own close must be the only way back to the pool.
+ *
+ * <pre>
+ * the subscriber cancels                the connection
+ * ------------------------------------  ------------------------------------------------------------
+ * while it waits for the pool           is closed when it arrives
+ * during the preparation                is closed after the preparation
+ * inside onNext, as Flux.next() does    stays with the subscriber
+ * later, and it was fenced here         is rolled back and closed, if it may belong to a pool
+ * later, and it was not                 is left to its factory, which receives the cancellation
+ * </pre>
+ */
+final class ConnectionAcquisition extends Mono<Connection> {
+    private static final Logger LOG = Loggers.getLogger(ConnectionAcquisition.class);
+
+    private final Mono<Connection> request;
+    private final Mono<Void> deadline;
+    private final Function<Connection, Mono<Connection>> prepare;
+
+    /**
+     * @param deadline fails when the wait for the pool has lasted too long
+     * @param prepare emits the connection for the subscriber, or closes its argument and fails
+     */
+    ConnectionAcquisition(
+            Mono<Connection> request, Mono<Void> deadline, Function<Connection, Mono<Connection>> prepare) {
+        this.request = request;
+        this.deadline = deadline;
+        this.prepare = prepare;
+    }
+
+    @Override
+    public void subscribe(CoreSubscriber<? super Connection> actual) {
+        actual.onSubscribe(new Handover(actual));
+    }
+
+    private enum State {
+        NEW,
+        ACQUIRING,
+        DELIVERED,
+        ENDED
+    }
+
+    private final class Handover implements CoreSubscriber<Connection>, Subscription {
+        private final CoreSubscriber<? super Connection> actual;
+        private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
+        private final Disposable.Swap timer = Disposables.swap();
+        private volatile Subscription source = Operators.emptySubscription();
+        private volatile @Nullable Connection acquired;
+        private volatile @Nullable LeasedConnection fenced;
+        private volatile @Nullable Thread deliveringThread;
+
+        Handover(CoreSubscriber<? super Connection> actual) {
+            this.actual = actual;
+        }
+
+        @Override
+        public Context currentContext() {
+            return actual.currentContext();
+        }
+
+        @Override
+        public void request(long count) {
+            if (Operators.validate(count) && state.compareAndSet(State.NEW, State.ACQUIRING)) {
+                timer.update(deadline.subscribe(null, this::onError));
+                request.flatMap(this::prepareIfWanted).subscribe(this);
+            }
+        }
+
+        private Mono<Connection> prepareIfWanted(Connection connection) {
+            timer.dispose();
+            acquired = connection;
+            return state.get() == State.ACQUIRING ? prepare.apply(connection) : Mono.just(connection);
+        }
+
+        @Override
+        public void onSubscribe(Subscription subscription) {
+            source = subscription;
+            subscription.request(Long.MAX_VALUE);
+        }
+
+        @Override
+        public void onNext(Connection connection) {
+            // A connection that is passed on unchanged may be shared, so only the factory below may close it.
+            fenced = connection == acquired ? null : CheckedConnections.leased(connection);
+            if (!state.compareAndSet(State.ACQUIRING, State.DELIVERED)) {
+                cleanUp(connection.close());
+                return;
+            }
+            deliveringThread = Thread.currentThread();
+            try {
+                actual.onNext(connection);
+                actual.onComplete();
+            } finally {
+                deliveringThread = null;
+            }
+        }
+
+        @Override
+        public void onError(Throwable error) {
+            if (endWithoutConnection()) {
+                actual.onError(error);
+            } else {
+                LOG.debug("A cancelled request for a connection has failed", error);
+            }
+        }
+
+        @Override
+        public void onComplete() {
+            if (endWithoutConnection()) {
+                actual.onComplete();
+            }
+        }
+
+        private boolean endWithoutConnection() {
+            timer.dispose();
+            return state.compareAndSet(State.ACQUIRING, State.ENDED);
+        }
+
+        @Override
+        public void cancel() {
+            timer.dispose();
+            if (state.getAndSet(State.ENDED) != State.DELIVERED || deliveringThread == Thread.currentThread()) {
+                return;
+            }
+            LeasedConnection connection = fenced;
+            if (connection == null) {
+                source.cancel();
+            } else {
+                cleanUp(connection.closeAfterCancel());
+            }
+        }
+
+        private void cleanUp(Publisher<Void> close) {
+            Mono.from(close)
+                    .subscribe(null, e -> LOG.warn("Could not close a database connection", e), null, currentContext());
+        }
+    }
+}

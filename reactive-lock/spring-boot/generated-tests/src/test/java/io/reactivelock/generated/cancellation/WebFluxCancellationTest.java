@@ -1,0 +1,35 @@
+package io.reactivelock.generated.cancellation;
+
+import io.reactivelock.generated.Pair;
+import io.reactivelock.generated.Server;
+import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.PostgresExtension;
+import java.sql.SQLException;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class WebFluxCancellationTest extends CancellationContract {
+    @RegisterExtension
+    static final PostgresExtension POSTGRES = new PostgresExtension();
+
+    @RegisterExtension
+    static final MySqlExtension MARIADB = MySqlExtension.of(MySqlFlavour.MARIADB);
+
+    @ParameterizedTest
+    @DisplayName("G7: a cancelled request harms no other request, and leaks nothing")
+    @CsvSource({
+        "POSTGRESQL, r2dbc-postgresql, SINGLE, /transactional",
+        "POSTGRESQL, r2dbc-postgresql, ROUTED, /transactional",
+        "POSTGRESQL, r2dbc-postgresql, ADDITIONAL, /transactional",
+        "POSTGRESQL, r2dbc-postgresql, SINGLE, /requires-new",
+        "POSTGRESQL, r2dbc-postgresql, SINGLE, /idempotent",
+        "MARIADB, r2dbc-mariadb, SINGLE, /transactional",
+        "MARIADB, r2dbc-mysql, SINGLE, /transactional"
+    })
+    void cancelsAtEachStep(Server server, String driver, WebFluxBank.Pools pools, String path) throws SQLException {
+        verify(new Pair(server, driver), (database, locks) -> new WebFluxBank(database, locks, pools, path));
+    }
+}
