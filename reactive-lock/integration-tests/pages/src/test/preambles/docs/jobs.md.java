@@ -37,4 +37,6 @@ record Receipt(String operation) {}
 
 interface Orders {
     Mono<Void> report();
+
+    Mono<Void> bill();
 }
