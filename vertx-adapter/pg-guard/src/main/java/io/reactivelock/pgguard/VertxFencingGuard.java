@@ -136,7 +136,7 @@ public final class VertxFencingGuard {
     /**
      * Makes a table reject unguarded writes from any client, with SQLSTATE {@code FG005}. An INSERT, UPDATE, DELETE or
      * MERGE passes only if the row's resource was checked in the same transaction. TRUNCATE never passes. The call can
-     * be repeated. See {@code docs/fencing.md}.
+     * be repeated. See {@code docs/fence-operations.md#enforced-tables}.
      *
      * @param table the table name as in SQL, such as {@code stock} or {@code shop.stock}
      * @param resource an SQL expression over the row's columns, such as {@code 'item:' || sku}. It runs as code, so

@@ -132,7 +132,8 @@ public final class MutinyFencingGuard {
 
     /**
      * Makes a table reject unguarded writes from any client. A write passes only if the row's resource was checked in
-     * the same transaction. The call can be repeated. Cancelling stops only the wait. See {@code docs/fencing.md}.
+     * the same transaction. The call can be repeated. Cancelling stops only the wait.
+     * See {@code docs/fence-operations.md#enforced-tables}.
      *
      * @param table the table name as in SQL, such as {@code stock} or {@code shop.stock}
      * @param resource an SQL expression over the row's columns, such as {@code 'item:' || sku}. It runs as code, so
