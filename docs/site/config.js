@@ -44,6 +44,7 @@ export default defineConfig({
         link: `/${page.path}`,
       })),
     })),
+    outline: [2, 3],
     search: { provider: 'local', options: { detailedView: true } },
     socialLinks: [{ icon: 'github', link: repository }],
   },

@@ -21,22 +21,27 @@ const parts = read(INDEX)
     part.split('\n')[0],
     [...part.matchAll(/\]\(([^)#]+\.md)\)/g)].map((link) => posix.join('docs', link[1])),
   ])
+  .filter(([, files]) => files.length > 0)
 
 // Other pages in the root folder and in docs/ are added to "Project".
 const CONTENTS = {
   Start: ['README.md', INDEX],
   ...Object.fromEntries(parts),
   Methods: [
+    'benchmarks/speed/method.md',
     ...['chaos', 'model', 'mutations'].map((name) => `benchmarks/${name}/README.md`),
     'reactive-lock/integration-tests/upgrades/README.md',
   ],
 }
 
+// This page only keeps a released link to GitHub working.
+const MOVED = 'docs/idempotency-vertx.md'
+
 const listed = Object.values(CONTENTS).flat()
 const found = [
   ...readdirSync(root),
   ...readdirSync(join(root, 'docs'), { recursive: true }).map((file) => `docs/${file}`),
-].filter((file) => file.endsWith('.md') && !file.includes('node_modules'))
+].filter((file) => file.endsWith('.md') && !file.includes('node_modules') && file !== MOVED)
 
 export const missing = listed.filter((file) => !existsSync(join(root, file)))
 
