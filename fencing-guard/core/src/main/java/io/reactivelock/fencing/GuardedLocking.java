@@ -2,6 +2,7 @@ package io.reactivelock.fencing;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
+import io.reactivelock.fencing.internal.turns.CancelledWork;
 import java.util.Objects;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -24,6 +25,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
                         grant.request(),
                         lease -> advance(grant, lease)
                                 .then(Mono.<T>defer(() -> work.apply(advanced(lease))))
+                                .doOnCancel(() -> CancelledWork.record(lease))
                                 .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
                 .onErrorResume(e -> grant.failed(e, again -> one(again, work), Mono::error));
@@ -35,6 +37,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
                         grant.request(),
                         lease -> advance(grant, lease)
                                 .thenMany(Flux.defer(() -> Flux.<T>from(work.apply(advanced(lease)))))
+                                .doOnCancel(() -> CancelledWork.record(lease))
                                 .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
                 .onErrorResume(e -> grant.failed(e, again -> many(again, work), Flux::error));

@@ -114,6 +114,7 @@ public final class ApplicationTransaction<C> {
     /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
     public Gate newGate(UserStatement statement) {
         Gate created = new Gate(what, link.session(), link.pendingCalls(), false);
+        created.cancelledIf(chain::isCancelled);
         created.explainWith(error -> explain(statement, error));
         return created;
     }
@@ -240,7 +241,7 @@ public final class ApplicationTransaction<C> {
 
     /** Precedes the rollback at a close. The application has already got the error of a doomed transaction. */
     public void warnOfOpenWrites() {
-        if (mayHaveWritten && gate.failure() == null && !isUnusable()) {
+        if (mayHaveWritten && gate.failure() == null && !isUnusable() && !chain.isCancelled()) {
             warnOfRollbackAtClose(what);
         }
     }

@@ -3,6 +3,7 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.turns.CancelledWork;
 import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
@@ -139,6 +140,11 @@ public final class FencedLeases<C> {
                     .anyMatch(entry -> entry.getValue() instanceof Lease lease
                             && tokens.containsValue(lease.token())
                             && lease.remaining().isZero());
+        }
+
+        /** Tells whether the work under one of the leases was cancelled by its subscriber. */
+        boolean isCancelled() {
+            return tokens.values().stream().anyMatch(CancelledWork::isRecorded);
         }
 
         /** Returns the turns of a Context that belong to these leases. */

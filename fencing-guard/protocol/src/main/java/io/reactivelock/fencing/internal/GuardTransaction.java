@@ -195,6 +195,7 @@ public final class GuardTransaction<C> {
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
     <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
         Gate gate = new Gate(form.what(), link.session(), link.pendingCalls(), true);
+        gate.cancelledIf(link::isCancelled);
         this.gate = gate;
         if (refusesEndings) {
             gate.refuseTexts(dialect::endsTransaction);

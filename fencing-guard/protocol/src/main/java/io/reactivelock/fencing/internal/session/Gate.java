@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.shared.internal.FailureReason;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -38,6 +39,7 @@ public final class Gate {
     private volatile @Nullable Throwable failure;
     private volatile Function<Throwable, Mono<Throwable>> explanation = Mono::just;
     private volatile Predicate<String> isEnding = sql -> false;
+    private volatile BooleanSupplier isCancelled = () -> false;
 
     /**
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
@@ -151,11 +153,18 @@ public final class Gate {
         }
     }
 
+    /** Sets the test for cancelled work. Its next statement can race with the cancellation, which needs no warning. */
+    public void cancelledIf(BooleanSupplier test) {
+        isCancelled = test;
+    }
+
     /** Returns the error for a request after the end of the work. Logs it, because detached code drops errors. */
     public FencingGuardException late() {
         String message = what + ": the work has ended, so its connection refuses statements; let the work's result"
                 + " wait for all of them, without a cache, a detached step or a fallback that outruns one";
-        Loggers.getLogger(Gate.class).warn("{}", message);
+        if (!isCancelled.getAsBoolean()) {
+            Loggers.getLogger(Gate.class).warn("{}", message);
+        }
         return new FencingGuardException(Kind.PERMANENT, message, null);
     }
 

@@ -10,6 +10,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.ValidationDepth;
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
@@ -20,13 +21,17 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
+import reactor.test.util.TestLogger;
+import reactor.util.Loggers;
 
 /** r2dbc-pool takes a connection back when its request is cancelled, even after it has emitted that connection. */
+@ChangesJvm("replaces the loggers")
 class ConnectionOwnershipTest {
     private static final Duration NEVER = Duration.ofHours(1);
 
@@ -100,6 +105,35 @@ class ConnectionOwnershipTest {
         assertThat(await(R2dbcFencingGuard.create(decorator, guard.options())
                         .lockAndWrite(locks, request, this::acquiredAfterAQuery)))
                 .isOne();
+    }
+
+    @Test
+    void warnsOfALateStatementUnlessItsWorkWasCancelled() { // C5, E22
+        Sinks.One<Connection> ofCancelled = Sinks.one();
+        Mono<Connection> endless = Mono.usingWhen(
+                checked.create(pool.create()),
+                connection -> {
+                    ofCancelled.tryEmitValue(connection);
+                    return Mono.never();
+                },
+                Connection::close);
+        Connection completed = await(guard.withLock(
+                locks, request, lease -> checked.create(pool.create()).delayUntil(Connection::close)));
+        Disposable call = guard.withLock(locks, request, lease -> endless).subscribe();
+        Connection cancelled = await(ofCancelled.asMono());
+        call.dispose();
+        pool.create().delayUntil(Connection::close).block(PATIENCE);
+        TestLogger log = new TestLogger();
+        Loggers.useCustomLoggers(name -> log);
+
+        StepVerifier.create(execute(cancelled, "SELECT 1"))
+                .expectError(FencingGuardException.class)
+                .verify(PATIENCE);
+        assertThat(log.getErrContent()).isEmpty();
+        StepVerifier.create(execute(completed, "SELECT 1"))
+                .expectError(FencingGuardException.class)
+                .verify(PATIENCE);
+        assertThat(log.getErrContent()).contains("the work has ended");
     }
 
     private Connection beginAndCancel(ConnectionFactory factory) {
