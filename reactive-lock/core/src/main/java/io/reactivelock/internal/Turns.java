@@ -217,8 +217,8 @@ final class Turns {
         turn.givesWay = turn.isSingleTry() && !turn.isConsumer && !level.running.hasStalledFor(turn);
         return level.running.hasEmitted
                 ? "held by a stream of this holder, which has re-entered it and has not ended; " + Turn.COLLECT_FIRST
-                : "held by another branch of this holder, which has re-entered it; a branch must not wait for one that"
-                        + " waits for its turn";
+                : "held by another branch of this holder; nested calls run one at a time, so use concatMap or a longer"
+                        + " waitTime, and check that no nested call waits for a parallel one";
     }
 
     /** Ends a turn that is released or cancelled, and gives the next waiter its turn. */

@@ -100,7 +100,7 @@ class ReentryTest {
         time.advanceTimeBy(ofSeconds(5));
         assertThatThrownBy(third::join)
                 .hasCauseInstanceOf(LockTimeoutException.class)
-                .hasMessageContaining("another branch");
+                .hasMessageContainingAll("another branch", "one at a time", "waitTime");
     }
 
     @Test
