@@ -132,6 +132,9 @@ public interface LockClient {
      * <p>An operator after this call that switches threads, such as {@code publishOn}, may process its last values
      * after the release. Put it inside the function if it needs the lock.
      *
+     * <p>A subscriber that stops requesting keeps the lock, for example when an HTTP client stops reading. The client
+     * logs one warning after a lease time without demand. Set {@link LockRequest#maxHold(Duration)} to end such a stream.
+     *
      * @param request the lock name and its options
      * @param work the work to run while the lock is held
      * @param <T> the type of the values

@@ -5,6 +5,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.shared.internal.RefusableLease;
+import io.reactivelock.shared.internal.StreamDemand;
 import java.time.Duration;
 import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
@@ -13,7 +14,7 @@ import reactor.core.publisher.Mono;
  * The user's reference to a lease. The engine holds only the {@link NamedLease} strongly, so it notices when the handle
  * becomes unreachable, and stops renewing a lease that can never be released. (C9)
  */
-class LeaseHandle implements Lease, RefusableLease {
+class LeaseHandle implements Lease, RefusableLease, StreamDemand.Source {
     final NamedLease lease;
 
     /** The number of scoped leases around this one. It is set before the work starts, which publishes it. */
@@ -88,6 +89,11 @@ class LeaseHandle implements Lease, RefusableLease {
         if (!isReentry()) {
             lease.dropMinimumHold();
         }
+    }
+
+    @Override
+    public StreamDemand trackDemand() {
+        return StallWarning.start(lease);
     }
 
     /** Returns an inner class, which keeps this handle reachable while a subscription is still possible. */

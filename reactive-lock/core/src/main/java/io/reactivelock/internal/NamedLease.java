@@ -95,6 +95,9 @@ final class NamedLease implements Lease {
 
     private boolean dropped;
 
+    /** Keeps nested streams from repeating a {@link StallWarning}. Confined to the timer's thread. */
+    boolean hasWarnedOfStall;
+
     NamedLease(NamedLock lock, Grant grant, AcquireSubscription waiter, Step step) {
         this.lock = lock;
         this.grant = grant;

@@ -67,8 +67,8 @@ final class ScopedWork {
     <T> Flux<T> many(Mono<Lease> acquire, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         return acquire.flatMapMany(lease -> {
-            Flux<T> body = ForeignCode.<T>flux(() -> work.apply(lease))
-                    .takeUntilOther(loss(lease))
+            Flux<T> body = StallWarning.around(
+                            lease, ForeignCode.<T>flux(() -> work.apply(lease)).takeUntilOther(loss(lease)))
                     .concatWith(lease.failIfLost().then(Mono.empty()));
             Function<Lease, Mono<Boolean>> release = this::release;
             Flux<T> stream = Flux.usingWhen(
