@@ -38,10 +38,11 @@ import reactor.core.publisher.Sinks;
  * ENTERED, MOVING | behind   |                         | move the node to the waiters' session (H16)
  * any             | behind   | no watch since the read | watch the predecessor
  * any             | behind   |                         | answer "queued"
+ * any             | first    | no attempt              | signal a turn, which the waiter answers with an attempt
  * MOVING, WAITING | first    |                         | move the node to the locks' session (H16)
  * any             | first    | no write since attempt  | have a quorum confirm the node (H5)
- * any             | first    | the token may be raised | request the token; without an attempt, signal a turn
- * any             | first    |                         | answer "granted"; without an attempt, signal a hand-off
+ * any             | first    | the token may be raised | request the token
+ * any             | first    |                         | answer "granted"
  * </pre>
  *
  * <p>Each event is one step under this object's monitor. The event changes the facts, and then {@link #decide} applies
@@ -69,9 +70,6 @@ final class Place {
 
     /** The minimum time that a place is kept while an attempt waits for replies. */
     private static final Duration ANSWER_TIME = Duration.ofSeconds(10);
-
-    /** The time that a waiter has to claim a lock after a hand-off. */
-    private static final Duration CLAIM_TIME = Duration.ofSeconds(5);
 
     /** A waiter loses its place after this many missed checks. */
     private static final int MISSED_CHECKS = 3;
@@ -191,7 +189,10 @@ final class Place {
         long sentAt = step.now;
         AcquireCommand newest = command;
         boolean raised = queue.raised();
-        if (state == State.MOVING || state == State.WAITING) {
+        if (attempts.isEmpty()) {
+            follow(null);
+            signalTurnIfWoken(step);
+        } else if (state == State.MOVING || state == State.WAITING) {
             send(step, () -> requests.moveToLocks(own), (next, moved) -> {
                 advance(State.CALLED);
                 confirm(sentAt);
@@ -202,9 +203,6 @@ final class Place {
             grant(step, token);
         } else if (!raised && newest.tokenAbove() == 0) {
             grant(step, own.transaction());
-        } else if (attempts.isEmpty()) {
-            follow(null);
-            signalTurnIfWoken(step);
         } else {
             send(step, () -> requests.tokens.assign(newest, own, raised), (next, assigned) -> token = assigned);
         }
@@ -281,7 +279,8 @@ final class Place {
                 attempts.add(attempt);
                 command = newest;
                 askedAt = attempt.askedAt;
-                queueOutdated = true;
+                // The first waiter needs no read: no node can overtake it, and its move proves that it still exists.
+                queueOutdated |= state != State.WAITING || node == null || queue.position(node.node()) != 0;
                 deadline = step.now + keptNanos;
             });
             caller.onCancel(() -> step(step -> attempts.remove(attempt)));
@@ -420,18 +419,10 @@ final class Place {
         Duration leaseTime = command.leaseTime();
         state = State.HELD;
         token = granted;
-        woken = false; // a hand-off after an answer would cut the lease down to the claim time
+        woken = false;
         follow(null);
-        if (attempts.isEmpty()) {
-            Duration claim = leaseTime.compareTo(CLAIM_TIME) < 0 ? leaseTime : CLAIM_TIME;
-            deadline = step.now + claim.toNanos();
-            WaitSignal handOff =
-                    new WaitSignal.HandOff(holder, granted(claim, confirmedAt), Duration.ofNanos(confirmedAt));
-            step.effects.add(() -> places.signals.emit(handOff));
-        } else {
-            deadline = step.now + leaseTime.toNanos();
-            answer(step, attempt -> Mono.just(granted(leaseTime, attempt.askedAt)));
-        }
+        deadline = step.now + leaseTime.toNanos();
+        answer(step, attempt -> Mono.just(granted(leaseTime, attempt.askedAt)));
     }
 
     private AttemptResult.Granted granted(Duration leaseTime, long from) {

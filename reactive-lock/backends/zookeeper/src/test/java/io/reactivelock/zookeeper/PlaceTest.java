@@ -7,7 +7,9 @@ import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
@@ -15,7 +17,6 @@ import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
-import io.reactivelock.spi.WaitSignal.HandOff;
 import io.reactivelock.spi.WaitSignal.Turn;
 import io.reactivelock.testservers.TcpFaults;
 import io.reactivelock.testservers.TcpFaults.Cut;
@@ -98,15 +99,14 @@ class PlaceTest {
 
         release(other, first);
 
-        assertThat(get(signal))
-                .isInstanceOfSatisfying(
-                        HandOff.class, handOff -> assertThat(handOff.holder()).isEqualTo(waiter.holder()));
+        assertThat(get(signal)).isEqualTo(new Turn(waiter.holder()));
+        assertThat(get(backend.enqueue(waiter, PATIENCE))).isInstanceOf(Granted.class);
         assertThat(sent).containsExactly("multi");
     }
 
     @Test
-    @DisplayName("B1: no hand-off follows a granted attempt, because its claim time would shorten the lease")
-    void signalsNoHandOffAfterAGrant() {
+    @DisplayName("F3: no signal follows a granted attempt")
+    void signalsNothingAfterAGrant() {
         AcquireCommand first = enqueue(other, 0);
         AcquireCommand second = enqueue(other, 1);
         AcquireCommand waiter = enqueue(backend, 0);
@@ -204,6 +204,8 @@ class PlaceTest {
         release(other, first);
 
         assertThat(get(signal)).isEqualTo(new Turn(waiter.holder()));
+        assertThatThrownBy(() -> get(backend.enqueue(waiter, PATIENCE)))
+                .hasFieldOrPropertyWithValue("kind", Kind.TRANSIENT);
         assertThat(get(backend.enqueue(waiter, PATIENCE))).isInstanceOf(Granted.class);
     }
 
@@ -279,7 +281,7 @@ class PlaceTest {
         return new AcquireCommand(name, holder(), LEASE, tokenAbove, 1);
     }
 
-    /** Adds a new holder to the queue. With a token floor, a waiter gets a turn instead of a hand-off. */
+    /** Adds a new holder to the queue. */
     private AcquireCommand enqueue(ZooKeeperLockBackend client, long tokenAbove) {
         AcquireCommand command = request(tokenAbove);
         get(client.enqueue(command, PATIENCE));

@@ -62,7 +62,6 @@ class ZooKeeperContainerTest {
         List<AcquireCommand> queue = new ArrayList<>(List.of(request(name)));
         get(backend.tryAcquire(queue.get(0)));
         for (int i = 0; i < 4; i++) {
-            // A token floor avoids the hand-off, which has a time limit.
             // The second waiter raises the token, which overwrites the czxid in its node.
             AcquireCommand waiter = new AcquireCommand(name, holder(), PATIENCE, i == 1 ? 1L << 60 : 1, 1);
             queue.add(waiter);

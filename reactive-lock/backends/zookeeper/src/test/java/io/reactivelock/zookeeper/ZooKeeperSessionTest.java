@@ -267,8 +267,8 @@ class ZooKeeperSessionTest {
     }
 
     @Test
-    @DisplayName("D2, F2: the next waiter gets a hand-off, or only a turn if a token is raised")
-    void handsOffTheLockUnlessATokenIsRaised() {
+    @DisplayName("D2, F2: each waiter gets its turn, and a token above one that was raised while it waited")
+    void keepsTokensRisingFromTurnToTurn() {
         Holder first = holder();
         Holder second = holder();
         Holder third = holder();
@@ -284,7 +284,8 @@ class ZooKeeperSessionTest {
 
         assertThat(get(backend.release(name, first))).isTrue();
         await("the second has a signal", () -> !signals.isEmpty());
-        assertThat(signals.remove()).isInstanceOf(WaitSignal.HandOff.class);
+        assertThat(signals.remove()).isEqualTo(new WaitSignal.Turn(second));
+        assertThat(token(get(backend.enqueue(command(name, second), CHECK)))).isLessThan(1L << 60);
 
         assertThat(get(backend.release(name, second))).isTrue();
         await("the third has a signal", () -> !signals.isEmpty());
