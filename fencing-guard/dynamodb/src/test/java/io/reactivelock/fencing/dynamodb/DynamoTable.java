@@ -9,7 +9,7 @@ import reactor.core.publisher.Mono;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.core.client.config.ClientOverrideConfiguration;
-import software.amazon.awssdk.http.crt.AwsCrtAsyncHttpClient;
+import software.amazon.awssdk.http.nio.netty.NettyNioAsyncHttpClient;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeDefinition;
@@ -27,7 +27,8 @@ final class DynamoTable {
 
     static DynamoDbAsyncClient client(URI endpoint, Consumer<ClientOverrideConfiguration.Builder> settings) {
         return DynamoDbAsyncClient.builder()
-                .httpClientBuilder(AwsCrtAsyncHttpClient.builder().connectionAcquisitionTimeout(Duration.ofMinutes(2)))
+                .httpClientBuilder(
+                        NettyNioAsyncHttpClient.builder().connectionAcquisitionTimeout(Duration.ofMinutes(2)))
                 .endpointOverride(endpoint)
                 .overrideConfiguration(settings)
                 .region(Region.EU_CENTRAL_1)
