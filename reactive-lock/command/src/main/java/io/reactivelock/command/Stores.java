@@ -9,6 +9,7 @@ import io.reactivelock.command.terminal.ExitCode;
 import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.LockOperations;
+import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.LockBackend;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,6 +60,7 @@ final class Stores {
         return arguments
                 .text(option)
                 .or(() -> Optional.ofNullable(environment.get(variable)))
+                .map(TypedInput::strip)
                 .filter(text -> !text.isEmpty());
     }
 

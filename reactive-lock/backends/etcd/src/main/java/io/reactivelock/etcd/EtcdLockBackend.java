@@ -9,6 +9,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.etcd.internal.EtcdChannels;
 import io.reactivelock.shared.internal.Checks;
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -146,11 +147,11 @@ public final class EtcdLockBackend implements LockBackend, WaitQueue {
     }
 
     private static ManagedChannel channel(String endpoint) {
-        URI uri = URI.create(endpoint);
+        String rule = "endpoint must be http://host:port or https://host:port";
+        URI uri = TypedInput.parseAddress(endpoint, URI::create, rule);
         boolean secure = "https".equals(uri.getScheme());
         if (uri.getHost() == null || !(secure || "http".equals(uri.getScheme()))) {
-            throw new IllegalArgumentException(
-                    "endpoint must be http://host:port or https://host:port, but was " + Texts.quoted(endpoint));
+            throw new IllegalArgumentException(rule);
         }
         ChannelCredentials credentials = secure ? TlsChannelCredentials.create() : InsecureChannelCredentials.create();
         int port = uri.getPort() == -1 ? DEFAULT_PORT : uri.getPort();

@@ -1,5 +1,6 @@
 package io.reactivelock.kubernetes;
 
+import io.reactivelock.shared.internal.TypedInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -18,7 +19,7 @@ final class AccountFiles {
 
     static String text(Path file) {
         try {
-            return Files.readString(file).strip();
+            return TypedInput.strip(Files.readString(file));
         } catch (IOException e) {
             throw new IllegalArgumentException("cannot read " + file + ": " + e, e);
         }

@@ -4,6 +4,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.record.RecordLockBackend;
 import io.reactivelock.shared.internal.Checks;
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -160,13 +161,12 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
          * @throws IllegalArgumentException if the value is no such address
          */
         public Builder url(String value) {
-            // The message omits the value, which may contain a password.
-            if (!value.matches("https?://[^/@?#\\s]+(/[^?#\\s]*)?")
-                    || URI.create(value).getHost() == null) {
-                throw new IllegalArgumentException(
-                        "url must be https://HOST:PORT or http://HOST:PORT, without a login");
+            String rule = "url must be https://HOST:PORT or http://HOST:PORT, without a login";
+            URI uri = TypedInput.parseAddress(value, URI::create, rule);
+            if (uri.getHost() == null || !uri.toString().matches("https?://[^/@?#]+(/[^?#]*)?")) {
+                throw new IllegalArgumentException(rule);
             }
-            url = value.replaceFirst("/$", "");
+            url = uri.toString().replaceFirst("/$", "");
             return this;
         }
 
@@ -188,7 +188,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
          * @return this builder
          */
         public Builder token(String value) {
-            token = value.strip()::toString;
+            token = TypedInput.strip(value)::toString;
             return this;
         }
 

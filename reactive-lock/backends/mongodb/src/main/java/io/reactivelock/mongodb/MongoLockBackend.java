@@ -6,6 +6,7 @@ import com.mongodb.reactivestreams.client.MongoClients;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.reactivelock.mongodb.internal.MongoDefaults;
 import io.reactivelock.record.RecordLockBackend;
+import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.spi.LockNotes;
@@ -59,7 +60,11 @@ public final class MongoLockBackend extends DelegatingLockBackend {
      * @throws IllegalArgumentException if the connection string is invalid
      */
     public static MongoLockBackend create(String connectionString) {
-        ConnectionString parsed = new ConnectionString(connectionString);
+        ConnectionString parsed = TypedInput.parseAddress(
+                connectionString,
+                ConnectionString::new,
+                "the connection string must be mongodb://user:password@host:port/database?options or its mongodb+srv://"
+                        + " form, with valid options. Percent-encode @ : / ? # and % in a password");
         MongoClient client = MongoClients.create(MongoDefaults.settings(parsed).build());
         return new MongoLockBackend(MongoDefaults.locks(client, parsed), client::close, true);
     }

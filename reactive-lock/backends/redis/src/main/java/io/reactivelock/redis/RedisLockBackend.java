@@ -11,6 +11,7 @@ import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.api.StatefulRedisClusterConnection;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -72,7 +73,22 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
      * @throws IllegalArgumentException if the URI is invalid
      */
     public static RedisLockBackend create(String uri) {
-        return create(RedisURI.create(uri));
+        return create(TypedInput.parseAddress(
+                requireNonNull(uri, "uri"),
+                RedisLockBackend::parse,
+                "the URI must be a Redis URI such as redis://localhost:6379, rediss://user:password@localhost:6379/0 or"
+                        + " redis-sentinel://localhost:26379#mymaster. A host name may contain letters, digits, '-'"
+                        + " and '.'. Percent-encode other characters in a password, for example '#' as %23"));
+    }
+
+    /** Rejects a URI whose port or password Lettuce mistakes for the host, because connection errors show the host. */
+    private static RedisURI parse(String text) {
+        RedisURI uri = RedisURI.create(text);
+        String host = uri.getHost();
+        if (host != null && (host.matches("[^\\[]*:.*") || text.matches("[^@]*[#?][^=]*@.*"))) {
+            throw new IllegalArgumentException();
+        }
+        return uri;
     }
 
     /**

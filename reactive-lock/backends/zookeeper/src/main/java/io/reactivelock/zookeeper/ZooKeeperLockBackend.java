@@ -3,6 +3,7 @@ package io.reactivelock.zookeeper;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.shared.internal.Checks;
+import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -26,6 +27,7 @@ import org.apache.zookeeper.KeeperException.SessionExpiredException;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ConnectStringParser;
 import org.apache.zookeeper.data.ACL;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -97,10 +99,23 @@ public final class ZooKeeperLockBackend implements LockBackend, WaitQueue, LossS
      *
      * @param connectString hosts and ports with an optional chroot, which must exist: {@code zk1:2181,zk2:2181/shop}
      * @return the backend
+     * @throws IllegalArgumentException if the connect string is invalid
      */
     public static ZooKeeperLockBackend create(String connectString) {
-        Objects.requireNonNull(connectString, "connectString");
-        return create((millis, watcher) -> new ZooKeeper(connectString, millis, watcher));
+        String servers = TypedInput.parseAddress(
+                Objects.requireNonNull(connectString, "connectString"),
+                ZooKeeperLockBackend::requireValid,
+                "the connect string must be host:port,host:port with an optional /chroot, and without credentials");
+        return create((millis, watcher) -> new ZooKeeper(servers, millis, watcher));
+    }
+
+    /** ZooKeeper would mistake credentials for a part of the host name, and log them. */
+    private static String requireValid(String connectString) {
+        if (new ConnectStringParser(connectString).getServerAddresses().isEmpty()
+                || connectString.matches("[^/]*@.*")) {
+            throw new IllegalArgumentException();
+        }
+        return connectString;
     }
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.command.store;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.command.terminal.CommandFailure;
+import io.reactivelock.shared.internal.TypedInput;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLDecoder;
@@ -74,7 +75,8 @@ public record Address(
             throw CommandFailure.usage(source + " must have at most " + MAX_LENGTH + " characters");
         }
         // etcdctl repeats the scheme for each member.
-        String members = url.startsWith("http") ? url.substring(0, url.indexOf("://") + 3) : "";
+        String members =
+                url.toLowerCase(Locale.ROOT).startsWith("http") ? url.substring(0, url.indexOf("://") + 3) : "";
         Matcher parts = URL.matcher(members.isEmpty() ? url : url.replace("," + members, ","));
         if (!parts.matches() || BAD_ESCAPE.matcher(url).find()) {
             throw CommandFailure.usage(source + " must be a URL with a host, such as redis://HOST:6379, or @FILE;"
@@ -177,7 +179,7 @@ public record Address(
 
     private static String read(String file, String source) {
         try (InputStream content = Files.newInputStream(Path.of(file))) {
-            return new String(content.readNBytes(8 * MAX_LENGTH), UTF_8).strip();
+            return TypedInput.strip(new String(content.readNBytes(8 * MAX_LENGTH), UTF_8));
         } catch (IOException | InvalidPathException e) {
             throw CommandFailure.usage(source + " names a file that cannot be read: " + e);
         }
