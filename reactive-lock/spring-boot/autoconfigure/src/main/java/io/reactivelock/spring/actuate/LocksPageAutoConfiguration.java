@@ -6,6 +6,7 @@ import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
 import io.reactivelock.operate.page.LockPage;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
@@ -15,7 +16,6 @@ import org.springframework.boot.actuate.endpoint.Access;
 import org.springframework.boot.actuate.endpoint.EndpointAccessResolver;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
@@ -38,7 +38,7 @@ final class LocksPageAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(LockBackend.class)
-    @ConditionalOnBooleanProperty(name = "management.endpoint.locks.report-client", matchIfMissing = true)
+    @ConditionalOnEnabled("management.endpoint.locks.report-client")
     @Nullable
     LockReporter lockReporter(ObjectProvider<LockBackend> store, Environment environment) {
         LockBackend backend = store.getIfAvailable(); // missing on a database that holds no locks
@@ -50,7 +50,7 @@ final class LocksPageAutoConfiguration {
     /** Revocation needs a property of its own, because an application may have unrestricted access to all endpoints. */
     @Bean
     @ConditionalOnBean({LocksEndpoint.WebExtension.class, EndpointAccessResolver.class})
-    @ConditionalOnBooleanProperty(name = "management.endpoint.locks.show-page", matchIfMissing = true)
+    @ConditionalOnEnabled("management.endpoint.locks.show-page")
     LocksPage locksPage(
             ObjectProvider<LockOperations> operations,
             LocksEndpoint endpoint,

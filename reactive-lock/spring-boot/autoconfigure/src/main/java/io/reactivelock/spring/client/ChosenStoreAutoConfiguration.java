@@ -5,13 +5,13 @@ import io.reactivelock.kubernetes.KubernetesLockBackend;
 import io.reactivelock.record.RecordLockBackend;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.StartupException;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -37,7 +37,7 @@ final class ChosenStoreAutoConfiguration {
 
     @Bean
     @Description("the memory of this process")
-    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "memory")
+    @ConditionalOnStore(LockStore.MEMORY)
     LockBackend lockBackend() {
         LOG.warn(
                 "The locks are in memory (reactive-lock.store=memory), so they exclude no other process. Use them only in"
@@ -46,7 +46,7 @@ final class ChosenStoreAutoConfiguration {
     }
 
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "kubernetes")
+    @ConditionalOnStore(LockStore.KUBERNETES)
     @ConditionalOnClass(KubernetesLockBackend.class)
     @EnableConfigurationProperties(KubernetesProperties.class)
     static class Kubernetes {
@@ -59,7 +59,7 @@ final class ChosenStoreAutoConfiguration {
 
     /** Another store must not take the place of the chosen one, because other instances would not see its locks. */
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "kubernetes")
+    @ConditionalOnStore(LockStore.KUBERNETES)
     @ConditionalOnMissingClass("io.reactivelock.kubernetes.KubernetesLockBackend")
     static class MissingKubernetes {
         @Bean
@@ -70,7 +70,7 @@ final class ChosenStoreAutoConfiguration {
 
     /** With its artifact, {@link RedisLockAutoConfiguration} provides this store. */
     @Configuration(proxyBeanMethods = false)
-    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "redis")
+    @ConditionalOnStore(LockStore.REDIS)
     @ConditionalOnMissingClass("io.reactivelock.redis.RedisLockBackend")
     static class MissingRedis {
         @Bean

@@ -15,6 +15,7 @@ import io.reactivelock.spring.client.StartUp.LockWarmUp;
 import io.reactivelock.spring.client.StartUp.SchemaCheck;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.internal.databases.Guards;
 import io.reactivelock.spring.internal.databases.SqlDatabase;
 import io.reactivelock.spring.internal.databases.SqlSchema;
@@ -31,6 +32,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProp
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindHandlerAdvisor;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Conditional;
@@ -117,6 +119,12 @@ public final class ReactiveLockAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ServerVariables lockServerVariables() {
         return new ServerVariables();
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static ConfigurationPropertiesBindHandlerAdvisor lockPropertyStripping(Environment environment) {
+        return parent -> new StrippingBindHandler(parent, environment);
     }
 
     @Bean

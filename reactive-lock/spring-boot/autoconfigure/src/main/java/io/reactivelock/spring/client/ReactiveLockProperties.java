@@ -1,6 +1,7 @@
 package io.reactivelock.spring.client;
 
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.PropertyRule;
 import java.time.Duration;
 import java.util.Map;
@@ -27,7 +28,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  */
 @ConfigurationProperties("reactive-lock")
 record ReactiveLockProperties(
-        @Nullable Store store,
+        @Nullable LockStore store,
         @DefaultValue(DEFAULT_KEY_PREFIX) String keyPrefix,
         @DefaultValue("never") InitializeSchema initializeSchema,
         @DefaultValue("on") WarmUp warmUp,
@@ -41,16 +42,6 @@ record ReactiveLockProperties(
 
     ReactiveLockProperties {
         keyPrefix = keyPrefix.isEmpty() ? DEFAULT_KEY_PREFIX : keyPrefix;
-    }
-
-    /** The stores that a property selects. */
-    enum Store {
-        /** Keeps the locks in this process, where they exclude no other. For tests and development. */
-        MEMORY,
-        /** Keeps each lock in a Lease of the cluster. Needs 'reactive-lock-kubernetes'. */
-        KUBERNETES,
-        /** Keeps the locks in the application's Redis, even if its database could. Needs 'reactive-lock-redis'. */
-        REDIS
     }
 
     /** Modes for connecting at startup. */

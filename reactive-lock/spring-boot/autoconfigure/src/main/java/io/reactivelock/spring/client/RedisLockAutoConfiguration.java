@@ -6,6 +6,7 @@ import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.client.ReactiveLockProperties.Redis;
 import io.reactivelock.spring.client.ReactiveLockProperties.Replicas;
+import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.PropertyRule;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.redis.ApplicationRedis;
@@ -21,7 +22,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
@@ -34,6 +34,7 @@ import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
+import org.springframework.util.StringUtils;
 
 /**
  * Auto-configuration of locks in Redis: at {@code reactive-lock.redis.url}, or else in the application's Redis. The
@@ -56,7 +57,7 @@ public final class RedisLockAutoConfiguration {
 
     /** Spring reads this method after the nested classes, so it applies only if neither of them has found a Redis. */
     @Bean
-    @ConditionalOnProperty(name = "reactive-lock.store", havingValue = "redis")
+    @ConditionalOnStore(LockStore.REDIS)
     @ConditionalOnMissingBean
     @SuppressWarnings("DoNotCallSuggester") // only Spring calls it
     LockBackend missingRedisLockBackend() {
@@ -100,7 +101,14 @@ public final class RedisLockAutoConfiguration {
         @Description("the Redis of reactive-lock.redis.url")
         RedisLockBackend lockBackend(ReactiveLockProperties properties) {
             String url = String.valueOf(properties.redis().url());
-            return configured(RedisLockBackend.create(LocksRedisUrl.parse(url)), properties);
+            try {
+                return configured(RedisLockBackend.create(url), properties);
+            } catch (IllegalArgumentException e) {
+                // Boot's exception for an invalid value would show the password.
+                throw new StartupException(
+                        "Invalid value for configuration property 'reactive-lock.redis.url': it is not a Redis URI.",
+                        StringUtils.capitalize(e.getMessage() + "."));
+            }
         }
     }
 

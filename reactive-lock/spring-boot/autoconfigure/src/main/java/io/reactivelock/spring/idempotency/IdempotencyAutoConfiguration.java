@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import io.reactivelock.spring.internal.ConditionalOnEnabled;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
@@ -45,7 +46,7 @@ public final class IdempotencyAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnWebApplication(type = ConditionalOnWebApplication.Type.REACTIVE)
     @ConditionalOnClass({DispatcherHandler.class, R2dbcTransactionManager.class})
-    @ConditionalOnBooleanProperty(name = "reactive-lock.idempotency.enabled", matchIfMissing = true)
+    @ConditionalOnEnabled("reactive-lock.idempotency.enabled")
     static class Transactions {
         @Bean
         static JoiningManagers.ForAnnotations reactiveLockJoiningAnnotations(ApplicationContext beans) {

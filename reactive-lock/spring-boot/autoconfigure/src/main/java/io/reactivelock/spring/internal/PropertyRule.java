@@ -1,6 +1,7 @@
 package io.reactivelock.spring.internal;
 
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.TypedInput;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Map;
@@ -76,8 +77,11 @@ public final class PropertyRule {
                 String value = context.getEnvironment().getProperty(property, String.valueOf(isOn));
                 boolean isDefault = value.isEmpty() && !isOn;
                 if (!isDefault && !VALID.contains(value.toLowerCase(Locale.ROOT))) {
+                    String padding = TypedInput.strip(value).equals(value)
+                            ? ""
+                            : ", without surrounding whitespace or a byte order mark";
                     throw new InvalidConfigurationPropertyValueException(
-                            property, value, "The value must be true or false.");
+                            property, value, "The value must be true or false" + padding + ".");
                 }
             });
             return true;

@@ -5,6 +5,7 @@ import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.OptionalClasses;
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.locked.ProxyChecker.EarlyBeanChecker;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.Advisor;
@@ -18,7 +19,6 @@ import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
-import org.springframework.boot.context.properties.bind.Binder;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Fallback;
@@ -69,7 +69,7 @@ public final class LockedAutoConfiguration {
     }
 
     private static int order(Environment environment) {
-        return Binder.get(environment)
+        return StrippingBindHandler.binder(environment)
                 .bindOrCreate("reactive-lock.aspect", LockedProperties.class)
                 .order();
     }

@@ -2,6 +2,7 @@ package io.reactivelock.spring.locked;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.LockUse;
@@ -321,7 +322,7 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
         }
 
         private Optional<Duration> duration(String attribute) {
-            String text = resolved(annotation.getString(attribute));
+            String text = TypedInput.strip(resolved(annotation.getString(attribute)));
             if (text.isEmpty()) {
                 return Optional.empty();
             }

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.boot.context.properties.source.InvalidConfigurationPropertyValueException;
@@ -273,23 +274,28 @@ class LockPropertiesTest {
 
     @ParameterizedTest
     @DisplayName("report an invalid URL without its password")
-    @CsvSource(delimiter = '|', textBlock = """
-        http://me:secret@host            | http://***@host
-        redis://me:secret#1@host:1       | redis://***@host:1
-        redis://me:secret                | redis://me:***
-        redis://host:6379/secret@host:1  | redis://***@host:1
-        host:6379                        | host:6379
-        redis://one:1,two:2              | redis://one:1,two:2
-        redis://lock_store:6379          | redis://lock_store:6379
-        redis-sentinel://secret@one:1    | redis-sentinel://***@one:1
-        """)
-    void reportAnInvalidUrlWithoutItsPassword(String url, String shown) {
+    @ValueSource(
+            strings = {
+                "http://me:secret@host",
+                "redis://me:secret#1@host:1",
+                "redis://me:secret",
+                "redis://host:6379/secret@host:1",
+                "host:6379",
+                "redis://one:1,two:2",
+                "redis://lock_store:6379",
+                "redis-sentinel://secret@one:1",
+                "redis://host:1?password=secret^"
+            })
+    void reportAnInvalidUrlWithoutItsPassword(String url) {
         ON_REDIS.withPropertyValues("reactive-lock.redis.url=" + url).run(context -> {
             StartupException refusal = find(context.getStartupFailure(), StartupException.class);
             assertThat(refusal)
-                    .hasMessage("Invalid value '" + shown
-                            + "' for configuration property 'reactive-lock.redis.url': it is not a Redis URI.")
+                    .hasMessage(
+                            "Invalid value for configuration property 'reactive-lock.redis.url': it is not a Redis URI.")
                     .hasNoCause();
+            assertThat(refusal.analysis().getAction())
+                    .contains("Percent-encode")
+                    .doesNotContain("secret");
         });
     }
 

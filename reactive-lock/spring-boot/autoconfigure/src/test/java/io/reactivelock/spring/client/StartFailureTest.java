@@ -163,7 +163,7 @@ class StartFailureTest {
         assertFails(new Class<?>[] {WantsLocks.class}, "reactive-lock.redis.url=localhost:6379");
         assertThat(output)
                 .contains("APPLICATION FAILED TO START")
-                .contains("Invalid value 'localhost:6379' for configuration property 'reactive-lock.redis.url'")
+                .contains("Invalid value for configuration property 'reactive-lock.redis.url'")
                 .contains("Use a URI such as redis://localhost:6379");
     }
 

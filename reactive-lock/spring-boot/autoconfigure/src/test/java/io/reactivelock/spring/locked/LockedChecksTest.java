@@ -289,6 +289,12 @@ class LockedChecksTest {
                         .contains(rule));
     }
 
+    @Test
+    void acceptsADurationWithAByteOrderMark() {
+        with(withLocks().withPropertyValues("lease=\uFEFF10s"), new BadDuration())
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
     @SuppressWarnings("unchecked")
     private static <T> ApplicationContextRunner with(ApplicationContextRunner runner, T bean) {
         return runner.withBean((Class<T>) bean.getClass(), () -> bean);

@@ -5,6 +5,8 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.spring.internal.LockStore;
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -42,10 +44,10 @@ public final class FencedPools implements PoolReport {
 
     /** Binds its settings manually, because the post-processors need them before property beans can be bound. */
     public FencedPools(Environment environment) {
-        Binder binder = Binder.get(environment);
+        Binder binder = StrippingBindHandler.binder(environment);
         this.isOn =
                 binder.bind("reactive-lock.fencing.connections", Boolean.class).orElse(true);
-        this.isInMemory = "memory".equalsIgnoreCase(environment.getProperty("reactive-lock.store"));
+        this.isInMemory = LockStore.MEMORY.isSelectedIn(environment);
         this.excluded = binder.bind("reactive-lock.fencing.exclude", Bindable.listOf(String.class))
                 .orElse(List.of());
     }

@@ -1,0 +1,78 @@
+package io.reactivelock.spring.client;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
+import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
+import org.springframework.context.ApplicationContextInitializer;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.core.env.SystemEnvironmentPropertySource;
+import org.springframework.core.io.Resource;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Warns about properties under this library's prefixes that its configuration metadata does not list. Boot ignores a
+ * key such as {@code reactive-lock.redis.uri}, which can leave the locks in another store.
+ */
+final class UnknownProperties implements ApplicationContextInitializer<ConfigurableApplicationContext> {
+    private static final Logger LOG = Loggers.getLogger(UnknownProperties.class);
+    private static final String NAME = "(?:reactive[-.]?lock|management\\.endpoint\\.locks)\\.[^\"]+";
+    private static final Pattern OURS = Pattern.compile(NAME);
+    private static final Pattern ENTRY = Pattern.compile("\"name\": \"(" + NAME + ")\",\\s*\"type\": \"([^\"]+)");
+
+    /** The variables of the test servers, such as {@code REACTIVELOCK_POSTGRES}, and Boot's old endpoint switch. */
+    private static final Pattern UNLISTED =
+            Pattern.compile("reactivelock\\.(\\w+|.*\\.(executable|flavour|driver))|management.*\\.enabled");
+
+    @Override
+    public void initialize(ConfigurableApplicationContext context) {
+        Map<String, String> types = typesByName(context);
+        if (!types.containsKey("reactive-lock.store")) {
+            return; // a native image or a shaded jar may lack the metadata
+        }
+        for (var source : ConfigurationPropertySources.get(context.getEnvironment())) {
+            if (source instanceof IterableConfigurationPropertySource names) {
+                boolean isVariable = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
+                for (ConfigurationPropertyName name : names) {
+                    if (OURS.matcher(name.toString()).matches() && !isKnown(name, isVariable, types)) {
+                        LOG.warn("Reactive Lock ignores the unknown property {}. Check its spelling", name);
+                    }
+                }
+            }
+        }
+    }
+
+    /** An environment variable may have an underscore for a dash, which Boot lists as a dot. */
+    private static boolean isKnown(ConfigurationPropertyName name, boolean isVariable, Map<String, String> types) {
+        return UNLISTED.matcher(name.toString()).matches()
+                || types.entrySet().stream()
+                        .anyMatch(known -> covers(known.getKey(), known.getValue(), name)
+                                || (isVariable && covers(known.getKey().replace('-', '.'), known.getValue(), name)));
+    }
+
+    /** Returns whether the name is the property, or an element of it if it is a collection or a map. */
+    private static boolean covers(String property, String type, ConfigurationPropertyName name) {
+        ConfigurationPropertyName known = ConfigurationPropertyName.adapt(property, '.');
+        return known.equals(name) || (type.startsWith("java.util.") && known.isAncestorOf(name));
+    }
+
+    /** Reads the metadata with a pattern, because the application may have no JSON parser. */
+    private static Map<String, String> typesByName(ConfigurableApplicationContext context) {
+        Map<String, String> types = new HashMap<>();
+        try {
+            for (Resource file : context.getResources("classpath*:META-INF/spring-configuration-metadata.json")) {
+                ENTRY.matcher(file.getContentAsString(StandardCharsets.UTF_8))
+                        .results()
+                        .forEach(entry -> types.put(entry.group(1), entry.group(2)));
+            }
+        } catch (IOException e) {
+            LOG.warn("Could not read the configuration metadata to check for unknown properties", e);
+        }
+        return types;
+    }
+}
