@@ -164,7 +164,7 @@ class StartFailureTest {
         assertThat(output)
                 .contains("APPLICATION FAILED TO START")
                 .contains("Invalid value for configuration property 'reactive-lock.redis.url'")
-                .contains("Use a URI such as redis://localhost:6379");
+                .contains("must be a Redis URI such as redis://localhost:6379");
     }
 
     /** Returns the properties for a new schema and a user without the right to create objects in it. */
