@@ -5,6 +5,7 @@ import io.reactivelock.LeaseLostException
 import io.reactivelock.LockClient
 import io.reactivelock.LockRequest
 import io.reactivelock.shared.internal.KnownTurns
+import io.reactivelock.shared.internal.StreamDemand
 import java.util.concurrent.ConcurrentHashMap
 import kotlin.coroutines.CoroutineContext
 import kotlin.coroutines.resumeWithException
@@ -63,7 +64,7 @@ public class CoroutineLockClient(private val locks: LockClient) {
         val outer = if (lease.isReentry) Lease.current(reactorContext(), lease.name()).orElse(null) else null
         val caller = currentCoroutineContext()[Job]
         hold(lease) {
-            val values = work(lease).flowOn(contextOf(lease))
+            val values = work(lease).flowOn(contextOf(lease)).trackDemand(lease)
             if (outer == null) {
                 emitAll(values)
             } else {
@@ -82,6 +83,21 @@ public class CoroutineLockClient(private val locks: LockClient) {
 
     /** Tries once to acquire a lock, like [LockClient.tryAcquire]. Returns null if the lock is held. */
     public suspend fun tryAcquire(request: LockRequest): Lease? = locks.tryAcquire(request).awaitLease(request)
+
+    /** Lets the client warn of a stalled collector, which has no demand while it handles a value. */
+    private fun <T> Flow<T>.trackDemand(lease: Lease): Flow<T> = if (lease !is StreamDemand.Source) this else flow {
+        val demand = lease.trackDemand()
+        try {
+            demand.requested(1)
+            collect { value ->
+                demand.emitted()
+                emit(value)
+                demand.requested(1)
+            }
+        } finally {
+            demand.stop()
+        }
+    }
 
     private suspend fun <T> under(lease: Lease, work: suspend (Lease) -> T): T =
         hold(lease) { withContext(contextOf(lease)) { work(lease) } }

@@ -5,6 +5,7 @@ import io.reactivelock.Lease
 import io.reactivelock.LeaseLostException
 import io.reactivelock.LockBackendException.Kind
 import io.reactivelock.LockClient
+import io.reactivelock.LockClientOptions
 import io.reactivelock.LockRequest
 import io.reactivelock.testkit.FaultyLockBackend
 import io.reactivelock.testkit.InMemoryLockBackend
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.DisplayName
 import org.junit.jupiter.api.Test
 import org.junit.jupiter.api.assertThrows
 import reactor.core.scheduler.Schedulers
+import reactor.test.scheduler.VirtualTimeScheduler
 import reactor.test.util.TestLogger
 import reactor.util.Loggers
 
@@ -61,6 +63,28 @@ class CoroutineLockClientTest {
 
     /** Polls, because a cancel does not wait for the release that it sends. */
     private suspend fun expectFree() = withTimeout(30_000) { while (isHeld) yield() }
+
+    @Test
+    @DisplayName("C15: a stalled collector causes one warning, and a slow flow causes none")
+    fun warnsOfAStalledCollector() = runBlocking<Unit> {
+        val log = TestLogger()
+        Loggers.useCustomLoggers { log }
+        val time = VirtualTimeScheduler.create()
+        val options = LockClientOptions.defaults().scheduler(time)
+        val virtual = CoroutineLockClient(LockClient.create(InMemoryLockBackend.create(time), options))
+        val slow = flow {
+            repeat(2) {
+                time.advanceTimeBy(Duration.ofHours(1))
+                emit(it)
+            }
+        }
+
+        virtual.withLockMany(request) { slow }.toList()
+        assertThat(log.errContent).isEmpty()
+        virtual.withLockMany(request) { flowOf(1, 2) }.collect { time.advanceTimeBy(Duration.ofHours(1)) }
+
+        assertThat(log.errContent).containsOnlyOnce("Lock 'lock' is held by a stream")
+    }
 
     @Test
     @DisplayName("A16: parallel coroutines that re-enter store each sale")
