@@ -212,8 +212,9 @@ public @interface Locked {
          */
         AUTO,
         /**
-         * Always fences the call. The application fails to start without a {@code FencingGuard} bean, or if no pool can
-         * see the method's lease, as for a reactive method on JDBC.
+         * Requires a {@code FencingGuard} bean, without which the application fails to start. Under
+         * {@code @AutoConfigureReactiveLock} or with {@code reactive-lock.store=memory}, a database without a guard only
+         * causes a warning. So does a method whose lease no pool can see, such as a reactive method on JDBC.
          */
         TRUE,
         /** Takes only the lock. Use it for work that writes no guarded data. */

@@ -6,7 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.pools.PoolState;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import java.util.Map;
 import java.util.UUID;
 import javax.sql.DataSource;
@@ -131,6 +135,29 @@ class DevelopmentTest {
 
             assertThat(shop.context().getBean("reports")).isExactlyInstanceOf(JdbcDataSource.class);
             assertThat(Applications.pools(shop.context())).containsEntry("reports", PoolState.FINAL_CLASS);
+        }
+    }
+
+    static class Strict {
+        @Locked(name = "item", fenced = Locked.Fencing.TRUE)
+        public boolean isLocked() {
+            return HeldLock.current().isPresent();
+        }
+    }
+
+    @Test
+    void aMethodThatRequiresFencingRunsOnH2OnlyWithTheMemoryStore(CapturedOutput output) {
+        try (JdbcShop shop = new JdbcShop(Strict.class)) {
+            assertThatThrownBy(() -> shop.start(beans -> {
+                        JdbcShop.primary(beans, DevelopmentTest::h2);
+                        beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+                    }))
+                    .hasStackTraceContaining("but the DataSource is for H2");
+
+            shop.start(h2(), "reactive-lock.store=memory");
+
+            assertThat(shop.context().getBean(Strict.class).isLocked()).isTrue();
+            assertThat(output).contains("Methods with fenced = TRUE run without fencing");
         }
     }
 }
