@@ -339,7 +339,8 @@ public final class MutinyFencingGuard {
      * holder cannot advance before then. Only this token is checked.
      *
      * <p>Begin the transaction with {@link Pool#withTransaction}; the check fails without one. Call it before any read,
-     * and wait for it before you send the next statement. Roll back if it fails or if you cancel it.
+     * and wait for it before you send the next statement. Roll back if it fails or if you cancel it. On MySQL and
+     * MariaDB, an enforced table needs an additional statement; see {@code docs/fencing-mysql.md}.
      *
      * @param connection a connection with an open transaction
      * @param resource the resource to write

@@ -245,7 +245,7 @@ abstract class MutinyGuardContract {
         MutinyLease lease = advanced(request);
         Uni<?> sale =
                 inTransaction(connection -> shop.guard.check(connection, lease).chain(() -> sell(connection)));
-        whileEnforced(() -> await(sale));
+        await(sale);
         await(shop.guard.advance(lease.name(), later(lease)));
 
         assertThatThrownBy(() -> await(sale)).isInstanceOf(StaleTokenException.class);
