@@ -18,10 +18,13 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.time.Duration;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 /** r2dbc-pool lends a connection in the mode of its last borrower, who may have been a stale holder. */
@@ -45,8 +48,7 @@ class NextBorrowerTest {
         locks.close().then(pool.disposeLater()).block(PATIENCE);
     }
 
-    @Test
-    void aRefusedSwitchToAutoCommitSparesTheNextBorrower() { // E23
+    private void asStaleHolder(Consumer<Connection> program) {
         FencedShop shop = new FencedShop(
                 pool,
                 new CheckedConnections(pool, context -> null),
@@ -56,9 +58,32 @@ class NextBorrowerTest {
 
         shop.underLock(locks, LockRequest.of("item").leaseTime(Duration.ofHours(1)), connection -> {
             database.execute("UPDATE fencing_guard SET token = token + 1");
+            program.accept(connection);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRejectedStatementGivesTheNextBorrowerANewSession(boolean isInTransaction) { // E23
+        asStaleHolder(connection -> {
+            FencedShop.run(connection, "SET @tenant = 7");
+            Mono<Void> begin = isInTransaction ? Mono.from(connection.beginTransaction()) : Mono.empty();
+            assertThatThrownBy(() -> begin.then(Database.run(connection, SALE)).block(PATIENCE))
+                    .isInstanceOf(StaleTokenException.class);
+        });
+        Mono.usingWhen(
+                        pool.create(),
+                        connection -> Database.run(connection, "INSERT INTO sale VALUES (COALESCE(@tenant, 0))"),
+                        Connection::close)
+                .block(PATIENCE);
+
+        assertThat(database.execute("SELECT id FROM sale")).containsExactly("0");
+    }
+
+    @Test
+    void aRefusedSwitchToAutoCommitSparesTheNextBorrower() { // E23
+        asStaleHolder(connection -> {
             Mono.from(connection.setAutoCommit(false)).block(PATIENCE);
-            assertThatThrownBy(() -> FencedShop.run(connection, SALE)).isInstanceOf(StaleTokenException.class);
-            Mono.from(connection.rollbackTransaction()).block(PATIENCE);
             assertThatThrownBy(() -> Mono.from(connection.setAutoCommit(true)).block(PATIENCE))
                     .isInstanceOf(StaleTokenException.class);
         });

@@ -68,6 +68,20 @@ public abstract class PostgresLeaseContract {
     }
 
     @Test
+    void theNextBorrowerInheritsNothingThatAStaleHolderCouldNotReset() throws SQLException { // E23
+        GuardVersion.CURRENT.start(database);
+        underLease(session -> {
+            session.ask("CREATE TEMPORARY TABLE basket (id int)");
+            database.execute(OVERTAKE);
+            assertThatThrownBy(() -> session.ask("DROP TABLE basket")).hasMessageContaining("is stale");
+        });
+        locks.withLock(request, successor -> Mono.empty()).block(PATIENCE); // uses up the token in the fence
+
+        underLease(session -> assertThat(session.ask("SELECT count(to_regclass('pg_temp.basket'))"))
+                .isEqualTo("0"));
+    }
+
+    @Test
     void aProcedureThatReleasesAllLocksAndIsOvertakenHasAnUnknownOutcome() { // E23
         GuardVersion.CURRENT.start(database);
         database.execute("""

@@ -19,6 +19,7 @@ package io.reactivelock.fencing.r2dbc.internal;
  *         the guard's step after it has ended          any                  NONE
  * health  a transaction ends whose entry has failed    GOOD                 SUSPECT
  *         the guard refuses a switch to auto-commit    GOOD                 SUSPECT
+ *         it rejects a stale holder's statement        GOOD                 SUSPECT
  *         the connection is lost, or was not restored  any                  BROKEN
  * </pre>
  */
@@ -51,7 +52,8 @@ final class ConnectionState {
         /**
          * The pool does not get this connection back. After a failed entry and an error of a cursor, r2dbc-postgresql
          * can give each later reply to the wrong request. After a refused switch to auto-commit, the session stays in
-         * manual mode, where the next borrower's writes would never commit.
+         * manual mode, where the next borrower's writes would never commit. Any rejected statement of a stale holder
+         * may have been meant to reset the session.
          */
         SUSPECT,
 
@@ -116,7 +118,7 @@ final class ConnectionState {
         }
     }
 
-    void onRefusedAutoCommit() {
+    void onRejectedCleanup() {
         if (health == Health.GOOD) {
             health = Health.SUSPECT;
         }

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionNotes;
@@ -53,6 +54,7 @@ record GuardSteps(
                 });
         return before().then(run)
                 .then(after)
+                .doOnError(StaleTokenException.class, stale -> state.onRejectedCleanup())
                 .doOnTerminate(() -> state.onStepEnded(transaction.isUnusable()))
                 .then(Mono.fromSupplier(() -> !transaction.isUnusable()));
     }

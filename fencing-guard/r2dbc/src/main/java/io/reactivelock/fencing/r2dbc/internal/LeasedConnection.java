@@ -7,6 +7,7 @@ import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.OptionalSteps;
@@ -425,7 +426,9 @@ final class LeasedConnection {
     }
 
     private boolean hasFailedEntry() {
-        return gate().failure() != null && !session().pool().isMySql();
+        Throwable failure = gate().failure();
+        return failure instanceof StaleTokenException
+                || (failure != null && !session().pool().isMySql());
     }
 
     Mono<Void> setAutoCommit(boolean value) {
@@ -454,7 +457,7 @@ final class LeasedConnection {
 
     private Mono<Void> commitForAutoCommit() {
         return isInTransaction()
-                ? commitNow().doOnError(FencingException.class, refusal -> state.onRefusedAutoCommit())
+                ? commitNow().doOnError(FencingException.class, refusal -> state.onRejectedCleanup())
                 : Mono.empty();
     }
 
