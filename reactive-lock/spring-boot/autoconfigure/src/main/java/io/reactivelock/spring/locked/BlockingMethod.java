@@ -28,8 +28,19 @@ record BlockingMethod(
     @Override
     public @Nullable Object invoke(ProxyMethodInvocation call) throws Throwable {
         CallLocks<BlockingScope> wanted = new CallLocks<>(locks, call, beans);
-        return result.orEmpty(
-                transactions == null ? run(call, wanted, 0) : transactions.around(call, () -> run(call, wanted, 0)));
+        if (job != null && !job.calls().enter(false)) {
+            return result.orEmpty(Optional.empty());
+        }
+        try {
+            return result.orEmpty(
+                    transactions == null
+                            ? run(call, wanted, 0)
+                            : transactions.around(call, () -> run(call, wanted, 0)));
+        } finally {
+            if (job != null) {
+                job.calls().leave();
+            }
+        }
     }
 
     private Optional<Object> run(ProxyMethodInvocation call, CallLocks<BlockingScope> wanted, int held)

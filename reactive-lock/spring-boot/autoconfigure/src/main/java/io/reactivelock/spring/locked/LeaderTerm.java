@@ -25,11 +25,7 @@ final class LeaderTerm {
     private final Mono<Long> callTimeout;
     private final Mono<Void> fenced;
     private final Sinks.One<Long> rejection = Sinks.one();
-    private final Sinks.Empty<Void> drained = Sinks.empty();
-
-    // Guarded by this
-    private int calls;
-    private boolean isDraining;
+    private final RunningCalls calls = new RunningCalls();
 
     /**
      * @param maxHold the time after which a single call loses the term, or null for no limit
@@ -74,36 +70,12 @@ final class LeaderTerm {
      */
     @Nullable
     Call enter(boolean isNested) {
-        if (!lease.isValid()) {
-            return null;
-        }
-        synchronized (this) {
-            if (isDraining && !(isNested && calls > 0)) {
-                return null;
-            }
-            calls++;
-        }
-        return new Call();
+        return lease.isValid() && calls.enter(isNested) ? new Call() : null;
     }
 
     /** Stops accepting calls at once. The result completes when the running calls have ended. */
     Mono<Void> drain() {
-        synchronized (this) {
-            isDraining = true;
-            if (calls > 0) {
-                return drained.asMono();
-            }
-        }
-        return Mono.empty();
-    }
-
-    private void leave() {
-        synchronized (this) {
-            if (--calls > 0 || !isDraining) {
-                return;
-            }
-        }
-        drained.tryEmitEmpty();
+        return calls.drain();
     }
 
     /** A running call of a {@link LeaderOnly} method. It must be closed exactly once. */
@@ -125,7 +97,7 @@ final class LeaderTerm {
 
         void close() {
             timeout.dispose();
-            leave();
+            calls.leave();
         }
     }
 }

@@ -207,7 +207,7 @@ final class LeaderTerms
         }
     }
 
-    /** Spring's schedulers stop triggering at this event, so an idle leader hands over without waiting for its phase. */
+    /** Lets an idle leader hand over as soon as the shutdown begins, without waiting for its lifecycle phase. */
     @Override
     public void onApplicationEvent(ContextClosedEvent event) {
         if (beans.equals(event.getApplicationContext().getAutowireCapableBeanFactory())) { // not a child context

@@ -13,6 +13,7 @@ import java.time.ZoneId;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
@@ -21,16 +22,18 @@ import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The schedule of a {@link Locked#oncePerPeriod} method. Used only if {@code reactive-lock-recipes} is present. */
-record PeriodicJob(Method method, Scheduled trigger, OncePerPeriod once) {
+record PeriodicJob(Method method, Scheduled trigger, OncePerPeriod once, RunningCalls calls) {
     /**
      * Returns null if the cron trigger is disabled.
      *
      * @throws IllegalArgumentException if the trigger has no periods, or the store cannot record them
      */
-    static @Nullable PeriodicJob of(Method method, LockClient locks, LockRequest request, StringValueResolver values) {
+    static @Nullable PeriodicJob of(
+            Method method, LockClient locks, LockRequest request, StringValueResolver values, RunningCalls calls) {
         Set<Scheduled> triggers =
                 AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
         if (triggers.size() != 1) {
@@ -43,7 +46,9 @@ record PeriodicJob(Method method, Scheduled trigger, OncePerPeriod once) {
         }
         Scheduled trigger = triggers.iterator().next();
         Periods periods = periods(trigger, values);
-        return periods == null ? null : new PeriodicJob(method, trigger, new OncePerPeriod(locks, request, periods));
+        return periods == null
+                ? null
+                : new PeriodicJob(method, trigger, new OncePerPeriod(locks, request, periods), calls);
     }
 
     private static @Nullable Periods periods(Scheduled trigger, StringValueResolver values) {
@@ -75,6 +80,11 @@ record PeriodicJob(Method method, Scheduled trigger, OncePerPeriod once) {
 
     private static String resolve(String attribute, StringValueResolver values) {
         return Objects.requireNonNullElse(values.resolveStringValue(attribute), "");
+    }
+
+    /** Subscribes to a locked call, or completes empty if the application is shutting down. */
+    <T> Flux<T> unlessClosing(Publisher<T> call) {
+        return Flux.defer(() -> calls.enter(false) ? Flux.from(call).doFinally(end -> calls.leave()) : Flux.empty());
     }
 
     /** Emits whether the method may run under this lease. */

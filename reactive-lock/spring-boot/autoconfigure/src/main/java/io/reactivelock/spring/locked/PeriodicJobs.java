@@ -13,20 +13,35 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.context.ApplicationListener;
+import org.springframework.context.SmartLifecycle;
+import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.util.ClassUtils;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
 
-/** The application's {@link Locked#oncePerPeriod} methods. Validates them, and registers their catch-up tasks. */
-final class PeriodicJobs implements SchedulingConfigurer, DisposableBean {
+/** The application's {@link Locked#oncePerPeriod} methods. Validates them, and handles startup and shutdown. */
+final class PeriodicJobs
+        implements SchedulingConfigurer, SmartLifecycle, ApplicationListener<ContextClosedEvent>, DisposableBean {
     private final ConfigurableListableBeanFactory beans;
     private final Map<String, Entry> byLockName = new ConcurrentHashMap<>();
     private final Disposable.Composite catchUps = Disposables.composite();
+    private final RunningCalls calls = new RunningCalls();
+    private volatile Mono<Void> drained = Mono.empty();
+    private volatile boolean isRunning;
 
-    private record Entry(PeriodicJob job, Class<?> beanClass, boolean catchesUp) {}
+    private record Entry(PeriodicJob job, Class<?> beanClass, boolean catchesUp) {
+        /** Two unrelated beans that inherit one method are different jobs. */
+        boolean isSameJob(Entry other) {
+            return job.method().equals(other.job.method())
+                    && (beanClass.isAssignableFrom(other.beanClass) || other.beanClass.isAssignableFrom(beanClass));
+        }
+    }
 
     PeriodicJobs(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
@@ -60,17 +75,15 @@ final class PeriodicJobs implements SchedulingConfigurer, DisposableBean {
                     ClassUtils.isPresent("io.reactivelock.recipes.LockedJob", beans.getBeanClassLoader()),
                     "oncePerPeriod needs io.reactivelock:reactive-lock-recipes on the class path");
             PeriodicJob job = PeriodicJob.of(
-                    method, beans.getBean(LockClient.class), lock.terms(), new EmbeddedValueResolver(beans));
+                    method, beans.getBean(LockClient.class), lock.terms(), new EmbeddedValueResolver(beans), calls);
             if (job != null) {
                 Entry entry = new Entry(job, ClassUtils.getUserClass(targetClass), annotation.getBoolean("catchUp"));
-                Method owner = byLockName
-                        .computeIfAbsent(lock.terms().name(), name -> entry)
-                        .job()
-                        .method();
+                Entry owner = byLockName.computeIfAbsent(lock.terms().name(), name -> entry);
                 require(
-                        owner.equals(method),
+                        owner.isSameJob(entry),
                         "oncePerPeriod needs a separate lock name for each job, but "
-                                + ClassUtils.getQualifiedMethodName(owner) + " uses the same name");
+                                + ClassUtils.getQualifiedMethodName(owner.job().method(), owner.beanClass())
+                                + " uses the same name");
             }
             return job;
         } catch (IllegalArgumentException e) {
@@ -97,6 +110,44 @@ final class PeriodicJobs implements SchedulingConfigurer, DisposableBean {
                 }
             }
         });
+    }
+
+    /** Cron triggers still fire during a graceful shutdown. Skipping them leaves the period to a healthy instance. */
+    @Override
+    public void onApplicationEvent(ContextClosedEvent event) {
+        if (beans.equals(event.getApplicationContext().getAutowireCapableBeanFactory())) { // not a child context
+            drained = calls.drain();
+        }
+    }
+
+    @Override
+    public void start() {
+        isRunning = true;
+    }
+
+    /**
+     * Waits for running jobs within Spring's shutdown timeout, because their periods are never repeated. Spring's
+     * schedulers wait neither for reactive methods nor for virtual threads.
+     */
+    @Override
+    public void stop(Runnable callback) {
+        stop();
+        drained.doFinally(end -> callback.run()).subscribe();
+    }
+
+    @Override
+    public void stop() {
+        isRunning = false;
+    }
+
+    @Override
+    public boolean isRunning() {
+        return isRunning;
+    }
+
+    @Override
+    public int getPhase() {
+        return ExecutorConfigurationSupport.DEFAULT_PHASE;
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.reactivelock.spring.locked.CallLocks.MethodLock;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.expression.BeanResolver;
 import reactor.core.publisher.Flux;
@@ -26,10 +27,14 @@ record ReactiveMethod(
         implements LockedMethod {
     @Override
     public Object invoke(ProxyMethodInvocation call) {
-        return result.fromPublisher(
-                result.isMany()
-                        ? Flux.deferContextual(context -> many(context, call))
-                        : Mono.deferContextual(context -> one(context, call)));
+        Publisher<Object> locked = result.isMany()
+                ? Flux.deferContextual(context -> many(context, call))
+                : Mono.deferContextual(context -> one(context, call));
+        if (job != null) {
+            Flux<Object> run = job.unlessClosing(locked);
+            locked = result.isMany() ? run : run.singleOrEmpty();
+        }
+        return result.fromPublisher(locked);
     }
 
     private Mono<Object> one(ContextView context, ProxyMethodInvocation call) {

@@ -156,7 +156,7 @@ class LeaderShutdownTest {
                 });
     }
 
-    private static boolean isWaitingIn(Thread thread, String method) {
+    static boolean isWaitingIn(Thread thread, String method) {
         return Stream.of(thread.getStackTrace())
                         .anyMatch(frame -> frame.getMethodName().equals(method))
                 && thread.getState() == Thread.State.TIMED_WAITING;
