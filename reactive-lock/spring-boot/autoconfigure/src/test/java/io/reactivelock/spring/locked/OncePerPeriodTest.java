@@ -50,6 +50,7 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Import;
 import org.springframework.core.env.MapPropertySource;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
@@ -384,6 +385,16 @@ class OncePerPeriodTest {
                 .forEach((job, rule) -> assertThatThrownBy(() -> start(job)).hasMessageContaining(rule));
         properties.put("cron", "0 0 0 30 2 *");
         assertThatThrownBy(() -> start(Blocking.class)).hasMessageContaining("never fires");
+    }
+
+    static class OrdersExport extends Blocking {}
+
+    @Import(OrdersExport.class)
+    static class InvoicesExport extends Blocking {}
+
+    @Test
+    void rejectsTwoBeansThatInheritOneJob() {
+        assertThatThrownBy(() -> start(InvoicesExport.class)).hasMessageContaining("a separate lock name for each job");
     }
 
     @Test
