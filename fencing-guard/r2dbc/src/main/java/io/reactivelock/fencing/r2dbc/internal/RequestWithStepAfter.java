@@ -229,9 +229,12 @@ final class RequestWithStepAfter {
     /** Counts a new row, releases the rows that exceed the window, and completes when the next may be fetched. */
     private Mono<Void> makeRoom() {
         int excess = window.add();
-        Mono<Void> consumed = Mono.empty();
+        if (excess == 0) {
+            return Mono.empty();
+        }
+        List<Mono<Void>> consumed = new ArrayList<>(excess);
         for (int i = 0; i < excess; i++) {
-            consumed = releaseEarliestRow();
+            consumed.add(releaseEarliestRow());
         }
         return window.awaitRoom(consumed);
     }

@@ -2,8 +2,12 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.reactivelock.sql.internal.drivers.NettyWire;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Decides how many rows of an auto-commit query are buffered until its commit. Earlier rows stream to the reader.
@@ -62,10 +66,22 @@ final class RowWindow {
         return received - bytesAtMark;
     }
 
-    /** Completes when the next row may be fetched, given a signal that the reader has consumed the released rows. */
-    Mono<Void> awaitRoom(Mono<Void> consumed) {
+    /**
+     * Completes when the next row may be fetched.
+     *
+     * @param consumed one signal for each released row, which completes when the reader has consumed it
+     */
+    Mono<Void> awaitRoom(List<Mono<Void>> consumed) {
         return mode == Mode.WIDE
-                ? consumed.or(Mono.delay(STALL).then(Mono.fromRunnable(() -> mode = Mode.STALLED)))
-                : consumed;
+                ? untilStalled(consumed, () -> mode = Mode.STALLED, Schedulers.parallel())
+                : Mono.when(consumed);
+    }
+
+    /** Times each row separately, because a slow reader that keeps reading has not stalled. */
+    static Mono<Void> untilStalled(List<Mono<Void>> consumed, Runnable onStall, Scheduler timer) {
+        return Flux.fromIterable(consumed)
+                .concatMap(row -> row.thenReturn(true))
+                .timeout(STALL, Mono.fromRunnable(onStall), timer)
+                .then();
     }
 }
