@@ -44,13 +44,17 @@ public final class OptionalServer {
 
     /**
      * Both emulators run on Node.js, which closes a connection that is idle for five seconds. On a slow machine, that
-     * close meets the client's next request. Neither emulator has a working option for it.
+     * close meets the client's next request. Neither emulator has a working option for it. Dynalite also exits if a
+     * client disconnects in the middle of a request, so the script removes its error listener.
      */
-    private static final String KEEP_ALIVE = """
+    private static final String NODE_PATCHES = """
             const server = require('http').Server.prototype;
             const listen = server.listen;
             server.listen = function (...options) {
               this.keepAliveTimeout = 0;
+              if (process.argv[1].includes('dynalite')) {
+                this.on('request', request => request.removeAllListeners('error'));
+              }
               return listen.apply(this, options);
             };
             """;
@@ -120,7 +124,7 @@ public final class OptionalServer {
         command.addAll(flags);
         command.add(String.valueOf(port));
         Path directory = Files.createTempDirectory("reactive-lock-" + id + "-");
-        Path script = Files.writeString(directory.resolve("keep-alive.cjs"), KEEP_ALIVE);
+        Path script = Files.writeString(directory.resolve("keep-alive.cjs"), NODE_PATCHES);
         String preload = "--require \"" + script.toString().replace('\\', '/') + "\"";
         new ServerProcess(port, directory, command, Map.of("NODE_OPTIONS", preload)).awaitPort();
         int reached = ReplyDelay.isSet() ? ReplyDelay.before("127.0.0.1", port).port() : port;
