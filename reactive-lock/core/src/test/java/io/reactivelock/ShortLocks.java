@@ -23,6 +23,8 @@ public final class ShortLocks implements BlockHoundIntegration {
         allow(builder, locks + "StampedLock", "readLock", "writeLock");
         // an idle pool thread that waits for its next task
         allow(builder, "java.util.concurrent.ScheduledThreadPoolExecutor$DelayedWorkQueue", "poll");
+        // The one device that is allowed: PostgreSQL's drivers read /dev/urandom to authenticate with SCRAM.
+        allow(builder, "com.ongres.scram.common.ScramFunctions", "nonce");
     }
 
     private static void allow(BlockHound.Builder builder, String type, String... methods) {
