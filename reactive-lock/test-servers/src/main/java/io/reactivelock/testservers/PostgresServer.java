@@ -29,7 +29,7 @@ public final class PostgresServer implements AutoCloseable {
     private static final String PASSWORD = "reactive-lock";
 
     /** If this system property is true, the shared embedded server requires passwords, as the container does. */
-    private static final String SCRAM = "reactivelock.postgres.scram";
+    private static final String SCRAM = "reactivelock.scram";
 
     /** Delayed tests run side by side, each with its own connections. */
     private static final Map<String, String> MANY_SESSIONS = Map.of("max_connections", "2000");
