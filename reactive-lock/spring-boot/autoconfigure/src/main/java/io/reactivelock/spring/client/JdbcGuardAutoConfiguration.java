@@ -4,7 +4,9 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.client.StartUp.SchemaCheck;
+import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import io.reactivelock.spring.internal.pools.DataSourcePostProcessor;
 import io.reactivelock.spring.internal.pools.FencedPools;
@@ -53,7 +55,7 @@ final class JdbcGuardAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
     static FencedPools fencedPools(Environment environment) {
-        return new FencedPools(environment);
+        return new FencedPools(StrippingBindHandler.binder(environment), LockStore.MEMORY.isSelectedIn(environment));
     }
 
     @Bean

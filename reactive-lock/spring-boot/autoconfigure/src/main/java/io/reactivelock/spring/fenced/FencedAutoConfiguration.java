@@ -2,6 +2,8 @@ package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.LockStore;
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.internal.pools.ConnectionFactoryPostProcessor;
 import io.reactivelock.spring.internal.pools.FencedPools;
 import org.springframework.beans.factory.config.BeanDefinition;
@@ -52,7 +54,7 @@ public final class FencedAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
     static FencedPools fencedPools(Environment environment) {
-        return new FencedPools(environment);
+        return new FencedPools(StrippingBindHandler.binder(environment), LockStore.MEMORY.isSelectedIn(environment));
     }
 
     @Bean

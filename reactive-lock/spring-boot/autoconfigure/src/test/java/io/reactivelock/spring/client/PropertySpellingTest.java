@@ -3,7 +3,9 @@ package io.reactivelock.spring.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.internal.pools.FencedPools;
 import java.util.List;
 import java.util.Locale;
@@ -143,7 +145,9 @@ class PropertySpellingTest {
             outcome.put(
                     "store",
                     String.valueOf(context.getBeanDefinition("lockBackend").getDescription()));
-            FencedPools pools = new FencedPools(context.getEnvironment());
+            FencedPools pools = new FencedPools(
+                    StrippingBindHandler.binder(context.getEnvironment()),
+                    LockStore.MEMORY.isSelectedIn(context.getEnvironment()));
             outcome.put(
                     "pools",
                     List.of(

@@ -5,8 +5,6 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.shared.internal.Texts;
-import io.reactivelock.spring.internal.LockStore;
-import io.reactivelock.spring.internal.StrippingBindHandler;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +17,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.boot.context.properties.bind.Bindable;
 import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.core.env.Environment;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -43,11 +40,10 @@ public final class FencedPools implements PoolReport {
     private volatile boolean isUsed;
 
     /** Binds its settings manually, because the post-processors need them before property beans can be bound. */
-    public FencedPools(Environment environment) {
-        Binder binder = StrippingBindHandler.binder(environment);
+    public FencedPools(Binder binder, boolean isInMemory) {
         this.isOn =
                 binder.bind("reactive-lock.fencing.connections", Boolean.class).orElse(true);
-        this.isInMemory = LockStore.MEMORY.isSelectedIn(environment);
+        this.isInMemory = isInMemory;
         this.excluded = binder.bind("reactive-lock.fencing.exclude", Bindable.listOf(String.class))
                 .orElse(List.of());
     }
