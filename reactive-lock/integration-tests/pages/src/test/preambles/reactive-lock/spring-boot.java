@@ -38,6 +38,8 @@ interface Orders {
     Mono<Order> load(String id);
 
     Mono<Void> bill();
+
+    Mono<Void> report();
 }
 
 interface Stocks {
