@@ -38,7 +38,7 @@ class PublishTest {
         assertThat(publish.exitCode()).as(publish.output()).isZero();
         assertThat(readme)
                 .content(StandardCharsets.UTF_8)
-                .contains("| Curator | 1.24 / 1.24 |\n", "| Redis 8.8 | 1 | not measured |", "## Method")
+                .contains("| Curator | 1.24 / 1.24 |\n", "| Redis 8.8 | 1 | not measured |", "## Run JMH")
                 .doesNotContain("goal", "**1.24**");
         assertThat(folder.resolve("results/published/results.md"))
                 .content(StandardCharsets.UTF_8)
