@@ -1,6 +1,7 @@
 package io.reactivelock.testservers;
 
 import io.reactivelock.testservers.TcpFaults.Cut;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -10,6 +11,7 @@ import java.util.Map;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A ZooKeeper member in its own process, for long runs that pause members or isolate them. {@link ZooKeeperEnsemble}
@@ -59,7 +61,7 @@ public final class ZooKeeperMember implements AutoCloseable {
                 "-XX:+UseSerialGC",
                 "-XX:TieredStopAtLevel=1",
                 "-cp",
-                System.getProperty("java.class.path"),
+                absoluteClassPath(),
                 "org.apache.zookeeper.server.quorum.QuorumPeerMain",
                 settings.toString());
         process = new ServerProcess(port, directory, command, environment);
@@ -198,5 +200,12 @@ public final class ZooKeeperMember implements AutoCloseable {
     public void close() {
         process.close();
         links.forEach(TcpProxy::close);
+    }
+
+    /** The server runs in its own directory, where a relative entry such as that of {@code java -jar} is not found. */
+    private static String absoluteClassPath() {
+        return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                .map(entry -> new File(entry).getAbsolutePath())
+                .collect(Collectors.joining(File.pathSeparator));
     }
 }
