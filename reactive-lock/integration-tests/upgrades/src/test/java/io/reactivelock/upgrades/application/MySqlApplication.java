@@ -8,6 +8,7 @@ import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.r2dbc.tools.TransactionLock;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
 import java.util.List;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -19,7 +20,10 @@ public final class MySqlApplication extends SqlApplication {
 
     public MySqlApplication(List<String> address) {
         super(address, "?");
-        backend = MySqlLockBackend.create(database, database).replyTimeout(PATIENCE);
+        // Releases before 2026-12-31 lose a handed-off lock unless they renew it within the claim time.
+        backend = MySqlLockBackend.create(database, database)
+                .claimTime(Duration.ofMinutes(1))
+                .replyTimeout(PATIENCE);
         slots = TransactionLock.create(database, OPTIONS);
     }
 
