@@ -69,8 +69,9 @@ class ShedLockSwitchTest {
     @ParameterizedTest
     @ValueSource(strings = {BootProject.BOOT_3, BootProject.BOOT_4})
     void fencesTheJobAndRespectsOldInstancesUntilTheLastStep(String boot) throws Exception {
-        assertThat(run(boot, ".alsoLock(")).contains("StaleTokenException", "Runs: [free]");
-        assertThat(run(boot, "create(locks);")).contains("StaleTokenException", "Runs: [free, with an old instance]");
+        assertThat(run(boot, ".alsoLock(old)")).contains("StaleTokenException", "Runs: [free]");
+        assertThat(run(boot, "Provider.create(locks);"))
+                .contains("StaleTokenException", "Runs: [free, with an old instance]");
     }
 
     private static String run(String boot, String partOfTheBean) throws Exception {
