@@ -3,9 +3,9 @@ package io.reactivelock.jdbc;
 import io.r2dbc.spi.ConnectionMetadata;
 import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.sql.internal.drivers.BridgedConnection;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
-import io.reactivelock.sql.internal.drivers.JdbcWire;
-import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.drivers.JdbcSocket;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -46,7 +46,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     private final Database database;
     private final ChangedSettings settings;
     private final Product product;
-    private final long greetedId;
+    private final long handshakeSessionId;
     private final boolean showsNotifications;
     private final boolean needsTransaction;
     private final Threads.Blocking<Void> canceller;
@@ -71,7 +71,9 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
                 connection.getMetaData().getDatabaseProductVersion());
         this.driver = driver;
         this.showsNotifications = PgJdbc.IS_PRESENT && PgJdbc.Driver.isBehind(connection);
-        this.greetedId = showsNotifications ? PgJdbc.Driver.greetedId(connection) : JdbcDrivers.greetedId(driver);
+        this.handshakeSessionId = showsNotifications
+                ? PgJdbc.Driver.handshakeSessionId(connection)
+                : JdbcDrivers.handshakeSessionId(driver);
         this.needsTransaction = database == Database.POSTGRESQL
                 && connection.getTransactionIsolation() != Connection.TRANSACTION_READ_COMMITTED;
         this.canceller = showsNotifications ? PgJdbc.Driver.canceller(connection) : this::cancelStatement;
@@ -141,8 +143,8 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     }
 
     @Override
-    public Optional<Wire> wire() {
-        return JdbcWire.of(driver);
+    public Optional<DriverSocket> wire() {
+        return JdbcSocket.of(driver);
     }
 
     @Override
@@ -183,8 +185,8 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     }
 
     @Override
-    public long greetedId() {
-        return greetedId;
+    public long handshakeSessionId() {
+        return handshakeSessionId;
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.reactivelock.jdbc;
 
-import io.reactivelock.sql.internal.PatientThreads;
+import io.reactivelock.sql.internal.RetryingExecutor;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
@@ -26,7 +26,7 @@ final class CallQueue {
     private static final int IDLE_SECONDS = 10;
 
     /** Never queues a call behind that of another connection. It needs no shutdown, because its idle threads end. */
-    private static final Executor THREADS = new PatientThreads(new ThreadPoolExecutor(
+    private static final Executor THREADS = new RetryingExecutor(new ThreadPoolExecutor(
             0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), Threads::create));
 
     private final Queue<Call> waiting = new ConcurrentLinkedQueue<>();

@@ -36,7 +36,7 @@ final class PgJdbc {
             return connection.isWrapperFor(PGConnection.class);
         }
 
-        static long greetedId(Connection connection) throws SQLException {
+        static long handshakeSessionId(Connection connection) throws SQLException {
             return connection.unwrap(PGConnection.class).getBackendPID();
         }
 

@@ -10,7 +10,7 @@ import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Leases;
-import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.liveness.DeadConnectionDetector;
 import io.reactivelock.fencing.internal.session.PendingCalls;
@@ -59,7 +59,7 @@ final class Database {
     }
 
     /** Returns the pending calls of an application's connection, for a call under some leases. */
-    PendingCalls pendingCalls(Connection real, SessionNotes notes, List<BoundLease> leases) throws SQLException {
+    PendingCalls pendingCalls(Connection real, SessionState notes, List<BoundLease> leases) throws SQLException {
         PendingCalls pendingCalls = notes.pendingCalls();
         if (pendingCalls == null) {
             pendingCalls = notes.keep(detector.on(JdbcSession.ofCaller(pool, real)));
@@ -68,7 +68,7 @@ final class Database {
         return pendingCalls;
     }
 
-    ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases, SessionNotes notes) {
+    ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases, SessionState notes) {
         for (BoundLease bound : leases) {
             guard.fenced(bound.lease().name(), bound.lease().token());
         }

@@ -9,7 +9,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Advances;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.OptionalSteps;
-import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
@@ -50,7 +50,7 @@ final class FencedTransaction {
     private boolean hasWritten;
     private boolean isOver;
 
-    FencedTransaction(Database database, Connection real, List<BoundLease> leases, SessionNotes notes, ThreadWait wait)
+    FencedTransaction(Database database, Connection real, List<BoundLease> leases, SessionState notes, ThreadWait wait)
             throws SQLException {
         if (real.isClosed()) {
             real.clearWarnings(); // throws the pool's own error; HikariCP's closed connection even fails in hashCode
@@ -125,12 +125,12 @@ final class FencedTransaction {
         }
     }
 
-    void requireCheckable(UserStatement statement, boolean isAlone) {
-        protocol.requireCheckable(statement, isAlone);
+    void requireCheckable(UserStatement statement, boolean isAutoCommitStatement) {
+        protocol.requireCheckable(statement, isAutoCommitStatement);
     }
 
-    boolean needsStepAfter(UserStatement statement, boolean isAlone) {
-        return protocol.needsStepAfter(statement, isAlone);
+    boolean needsStepAfter(UserStatement statement, boolean isAutoCommitStatement) {
+        return protocol.needsStepAfter(statement, isAutoCommitStatement);
     }
 
     /** Returns a Context with some leases, if one of them is a re-entry. */
@@ -144,12 +144,12 @@ final class FencedTransaction {
     }
 
     /** Admits a statement to the turns that its thread has now, which can differ from those of the begin. */
-    void admit(List<BoundLease> current, UserStatement statement, boolean isAlone) throws SQLException {
-        Mono<Void> step = protocol.admit(turnsOf(current), statement, isAlone, Thread.currentThread());
+    void admit(List<BoundLease> current, UserStatement statement, boolean isAutoCommitStatement) throws SQLException {
+        Mono<Void> step = protocol.admit(turnsOf(current), statement, isAutoCommitStatement, Thread.currentThread());
         if (OptionalSteps.isNothing(step)) {
             return;
         }
-        if (isAlone) {
+        if (isAutoCommitStatement) {
             orRollBack(() -> await(step));
         } else {
             await(step);
@@ -157,12 +157,12 @@ final class FencedTransaction {
     }
 
     /** Prepares a statement for a connection in auto-commit. */
-    void beforeAlone(UserStatement statement) throws SQLException {
+    void beforeAutoCommitStatement(UserStatement statement) throws SQLException {
         Mono<Void> stopAutoCommit = session.inTurn(() -> {
             autoCommit = true;
             real.setAutoCommit(false);
         });
-        start(due -> protocol.beforeAlone(statement, due, stopAutoCommit));
+        start(due -> protocol.beforeAutoCommitStatement(statement, due, stopAutoCommit));
     }
 
     /** Advances the fences that are due on a connection without a transaction, and enters the next one if asked. */
@@ -221,7 +221,7 @@ final class FencedTransaction {
         boolean rollsBack = statement.isOnly(StatementKind.ROLLBACK);
         await(Mono.defer(() -> protocol.before(statement, isReadOnly))
                 .then(session.drained())
-                .then(rollsBack ? Mono.empty() : protocol.unlessDoomed()));
+                .then(rollsBack ? Mono.empty() : protocol.failIfRollbackOnly()));
     }
 
     @Nullable
@@ -241,7 +241,7 @@ final class FencedTransaction {
                 throw noted(own);
             }
             if (String.valueOf(e.getSQLState()).startsWith("08")) {
-                protocol.gate().doom(e); // a driver that reconnects would go on in a new session
+                protocol.gate().markRollbackOnly(e); // a driver that reconnects would go on in a new session
             }
             throw e;
         }

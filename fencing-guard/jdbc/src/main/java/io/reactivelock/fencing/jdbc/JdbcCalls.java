@@ -3,7 +3,7 @@ package io.reactivelock.fencing.jdbc;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.sql.internal.PatientThreads;
+import io.reactivelock.sql.internal.RetryingExecutor;
 import java.sql.SQLException;
 import java.sql.SQLNonTransientException;
 import java.sql.SQLTransientException;
@@ -23,7 +23,7 @@ final class JdbcCalls {
      * Runs the guard's statements for callers that must not block, and its cancels. A connection needs one thread
      * at a time. A shared scheduler could queue a commit behind the job that waits for it.
      */
-    static final Executor THREADS = new PatientThreads(Executors.newCachedThreadPool(JdbcCalls::thread));
+    static final Executor THREADS = new RetryingExecutor(Executors.newCachedThreadPool(JdbcCalls::thread));
 
     private JdbcCalls() {}
 

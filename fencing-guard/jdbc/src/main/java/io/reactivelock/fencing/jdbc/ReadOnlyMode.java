@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
-import io.reactivelock.sql.internal.drivers.JdbcWire;
-import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
+import io.reactivelock.sql.internal.drivers.JdbcSocket;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -46,7 +46,7 @@ final class ReadOnlyMode {
             state = isReadOnly ? State.UNCHECKED : State.OFF;
             return;
         }
-        Optional<Wire> before = socket();
+        Optional<DriverSocket> before = socket();
         real.setReadOnly(true);
         state = State.UNCHECKED;
         // A driver that hides its socket may have moved too.
@@ -66,7 +66,7 @@ final class ReadOnlyMode {
         }
     }
 
-    private Optional<Wire> socket() throws SQLException {
-        return JdbcWire.of(JdbcConnections.ofDriver(real));
+    private Optional<DriverSocket> socket() throws SQLException {
+        return JdbcSocket.of(JdbcConnections.ofDriver(real));
     }
 }

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.Connection;
@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /** The connection of the work in a transaction of the guard. Each call that can send passes the gate. (E22) */
 final class WorkConnection extends ConnectionHandle {
     private final JdbcSession session;
-    private final Gate gate;
+    private final RequestBarrier gate;
     private final Object fence;
 
-    WorkConnection(Connection real, JdbcSession session, Gate gate, Object fence) {
+    WorkConnection(Connection real, JdbcSession session, RequestBarrier gate, Object fence) {
         super(real);
         this.session = session;
         this.gate = gate;
@@ -39,7 +39,7 @@ final class WorkConnection extends ConnectionHandle {
                 session,
                 running,
                 () -> session.<@Nullable Object>locked(() -> {
-                    Gate.Request request = gate.admit(null);
+                    RequestBarrier.Request request = gate.admit(null);
                     try {
                         return threadWait.<@Nullable Object>during(() -> {
                             threadWait.countIn(gate.pendingCalls());

@@ -131,7 +131,7 @@ class PgDriverTest {
         try (Connection connection = source.getConnection()) {
             JdbcPool pool = new JdbcPool(source, false, FencingGuardOptions.defaults(), JdbcCalls.THREADS);
 
-            assertThat(JdbcSession.ofCaller(pool, connection).greetedId())
+            assertThat(JdbcSession.ofCaller(pool, connection).handshakeSessionId())
                     .isEqualTo(Long.parseLong(PoolOfOne.ask(connection, "SELECT pg_backend_pid()")));
         }
     }

@@ -8,7 +8,7 @@ import io.agroal.api.configuration.supplier.AgroalDataSourceConfigurationSupplie
 import io.agroal.api.security.NamePrincipal;
 import io.agroal.api.security.SimplePassword;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
-import io.reactivelock.sql.internal.drivers.JdbcWire;
+import io.reactivelock.sql.internal.drivers.JdbcSocket;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import io.reactivelock.testservers.MySqlExtension;
 import java.sql.Connection;
@@ -38,9 +38,9 @@ class PoolKindsTest {
         try (Connection connection = driver.connections().getConnection()) {
             Connection own = JdbcConnections.ofDriver(connection);
 
-            assertThat(JdbcWire.of(own).orElseThrow().ports().orElseThrow().remote())
+            assertThat(JdbcSocket.of(own).orElseThrow().ports().orElseThrow().remote())
                     .isEqualTo(driver.database().port());
-            assertThat(JdbcDrivers.greetedId(own)).isEqualTo(driver.sessionOf(connection));
+            assertThat(JdbcDrivers.handshakeSessionId(own)).isEqualTo(driver.sessionOf(connection));
             assertThat(JdbcDrivers.keepsSession(own)).isEqualTo(!driver.name().endsWith("FAILOVER"));
         }
     }

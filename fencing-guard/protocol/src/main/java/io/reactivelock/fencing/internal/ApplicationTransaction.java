@@ -7,7 +7,7 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
@@ -35,12 +35,12 @@ import reactor.util.context.ContextView;
  *
  * <p>The transaction enters its resources before its first statement, and is checked before each commit. The guard
  * sends only as part of an application's call, never from a timer, and sets no idle limit: the next holder's advance
- * ends an entered transaction that stays open. {@link Entries} has the statements of each database.
+ * ends an entered transaction that stays open. {@link TransactionFence} has the statements of each database.
  *
  * <pre>{@code
  * the application          the wrapper calls                             a failure
  * -----------------------  --------------------------------------------  ------------------------------------------
- * sends in auto-commit     beforeAlone, sends, and after                 rolls back the hidden transaction
+ * sends in auto-commit     beforeAutoCommitStatement, sends, and after                 rolls back the hidden transaction
  * begins                   begin, or open ahead of the first statement   dooms the transaction
  * sends in a transaction   before, sends, and after if it needs that     dooms it: later statements get that error
  * commits                  commit                                        rolls back
@@ -65,20 +65,20 @@ public final class ApplicationTransaction<C> {
 
     private final FencedLeases.Chain<C> chain;
     private final CallRunner<C> runner;
-    private final SessionNotes notes;
-    private final Link<C> link;
-    private final Entries entries;
+    private final SessionState notes;
+    private final MonitoredSession<C> link;
+    private final TransactionFence entries;
     private final String what;
     private final TransactionTurns turns = new TransactionTurns();
     private @Nullable Mono<StaleTokenException> successor;
-    private volatile Gate gate;
+    private volatile RequestBarrier gate;
     private volatile long lastUse = now();
     private volatile boolean mayHaveWritten;
 
     /** The Context of the guard's steps. The first step builds it for all, because each change copies a Context. */
     private volatile @Nullable Context ownContext;
 
-    ApplicationTransaction(FencedLeases.Chain<C> chain, C connection, SessionNotes notes) {
+    ApplicationTransaction(FencedLeases.Chain<C> chain, C connection, SessionState notes) {
         this(
                 chain,
                 notes,
@@ -86,7 +86,8 @@ public final class ApplicationTransaction<C> {
                 chain.guard().runner().ofApplication(connection, notes));
     }
 
-    private ApplicationTransaction(FencedLeases.Chain<C> chain, SessionNotes notes, String what, Link<C> link) {
+    private ApplicationTransaction(
+            FencedLeases.Chain<C> chain, SessionState notes, String what, MonitoredSession<C> link) {
         this.chain = chain;
         this.runner = chain.guard().runner();
         this.notes = notes;
@@ -107,13 +108,13 @@ public final class ApplicationTransaction<C> {
     }
 
     /** Returns the gate of the application's requests. The commit and the rollback revoke it. */
-    public Gate gate() {
+    public RequestBarrier gate() {
         return gate;
     }
 
     /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
-    public Gate newGate(UserStatement statement) {
-        Gate created = new Gate(what, link.session(), link.pendingCalls(), false);
+    public RequestBarrier newGate(UserStatement statement) {
+        RequestBarrier created = new RequestBarrier(what, link.session(), link.pendingCalls(), false);
         created.cancelledIf(chain::isCancelled);
         created.explainWith(error -> explain(statement, error));
         return created;
@@ -121,11 +122,11 @@ public final class ApplicationTransaction<C> {
 
     /** Refuses the requests of earlier statements from now on, ahead of a text that ends the transaction. */
     public Mono<Void> renewGate() {
-        Gate old = gate;
+        RequestBarrier old = gate;
         return old.close().then(Mono.fromRunnable(() -> {
             gate = newGate(UserStatement.NONE);
             // The transaction is still the same, so an earlier refusal must still prevent its commit.
-            Optional.ofNullable(old.failure()).ifPresent(gate::doom);
+            Optional.ofNullable(old.failure()).ifPresent(gate::markRollbackOnly);
         }));
     }
 
@@ -155,10 +156,11 @@ public final class ApplicationTransaction<C> {
             Mono<Void> question = runner.dialect().learnVersion(link);
             return OptionalSteps.isNothing(question)
                     ? question
-                    : own(question.onErrorMap(e -> runner.dialect().own(what, Stage.OPEN, e)));
+                    : own(question.onErrorMap(e -> runner.dialect().translateGuardError(what, Stage.OPEN, e)));
         }
-        Mono<String> ofSession =
-                runner.dialect().locate(link).onErrorMap(e -> runner.dialect().own(what, Stage.OPEN, e));
+        Mono<String> ofSession = runner.dialect()
+                .locate(link)
+                .onErrorMap(e -> runner.dialect().translateGuardError(what, Stage.OPEN, e));
         Mono<String> ofPool = Mono.justOrEmpty(schemas.ofPool()).switchIfEmpty(runner.locate(what));
         return own((notes.mayHaveLeftSchema()
                         ? ofPool.switchIfEmpty(ofSession)
@@ -189,7 +191,7 @@ public final class ApplicationTransaction<C> {
                         .concatMap(one -> link.row(entries.highestToken(one.getKey()))
                                 .filter(reply -> !Successors.isOwn(one.getValue(), reply.text()))
                                 .doOnNext(other -> lacking.put(one.getKey(), one.getValue())))
-                        .onErrorMap(e -> runner.dialect().own(what, Stage.OPEN, e))
+                        .onErrorMap(e -> runner.dialect().translateGuardError(what, Stage.OPEN, e))
                         .then())
                 .thenReturn(lacking);
     }
@@ -215,7 +217,8 @@ public final class ApplicationTransaction<C> {
             notes.choseLevel(beginning.isolation() == Isolation.REPEATABLE_READ);
         }
         return own(Mono.defer(() -> entries.begin(link.pendingCalls().during(ofDriver), beginning)))
-                .onErrorResume(FencingException.class, refusal -> Mono.fromRunnable(() -> gate.doom(refusal)))
+                .onErrorResume(
+                        FencingException.class, refusal -> Mono.fromRunnable(() -> gate.markRollbackOnly(refusal)))
                 .doOnSuccess(begun -> lastUse = now());
     }
 
@@ -267,10 +270,10 @@ public final class ApplicationTransaction<C> {
     /**
      * Throws if the guard cannot fence a statement. Nothing has been sent then, and the transaction goes on.
      *
-     * @param isAlone whether the session is in auto-commit
+     * @param isAutoCommitStatement whether the session is in auto-commit
      */
-    public void requireCheckable(UserStatement statement, boolean isAlone) {
-        String obstacle = entries.obstacle(statement, isAlone);
+    public void requireCheckable(UserStatement statement, boolean isAutoCommitStatement) {
+        String obstacle = entries.obstacle(statement, isAutoCommitStatement);
         if (obstacle != null) {
             throw new FencingGuardException(Kind.PERMANENT, what + ": " + obstacle, null);
         }
@@ -283,20 +286,21 @@ public final class ApplicationTransaction<C> {
      * @param sender has the leases of the code that sends the statement
      * @param owner the thread of blocking code, or null if the connection belongs to its borrower
      */
-    public Mono<Void> admit(ContextView sender, UserStatement statement, boolean isAlone, @Nullable Thread owner) {
-        if (isAlone && !needsStepAfter(statement, true)) {
+    public Mono<Void> admit(
+            ContextView sender, UserStatement statement, boolean isAutoCommitStatement, @Nullable Thread owner) {
+        if (isAutoCommitStatement && !needsStepAfter(statement, true)) {
             return Mono.empty();
         }
         List<TurnState> ofSender = chain.turnsIn(sender);
         List<TurnState> owning = owner == null ? chain.turnsIn(chain.context()) : ofSender;
         try {
-            turns.admit(ofSender, owning, statement, isAlone, owner, gate);
+            turns.admit(ofSender, owning, statement, isAutoCommitStatement, owner, gate);
         } catch (StaleTokenException late) {
             return chain.guard().observed(Mono.error(late));
         }
-        return !isAlone && turns.mayBeBehind(ofSender, statement) && gate.failure() == null
+        return !isAutoCommitStatement && turns.mayBeBehind(ofSender, statement) && gate.failure() == null
                 ? dooming(turns.requireLatest(what, runner.dialect().keepsSnapshot(link, notes.chosenLevel())))
-                        .then(unlessDoomed())
+                        .then(failIfRollbackOnly())
                 : Mono.empty();
     }
 
@@ -328,7 +332,7 @@ public final class ApplicationTransaction<C> {
      *
      * @param stopAutoCommit tells the driver that several statements belong together, if the database needs that
      */
-    public Mono<Void> beforeAlone(
+    public Mono<Void> beforeAutoCommitStatement(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         mayHaveWritten |= statement.mayWrite();
         if (statement.opens()) {
@@ -340,7 +344,7 @@ public final class ApplicationTransaction<C> {
         } else if (isMaintenance(statement)) {
             step = entries.beforeMaintenance(due);
         } else {
-            step = entries.beforeAlone(statement, due, stopAutoCommit);
+            step = entries.beforeAutoCommitStatement(statement, due, stopAutoCommit);
         }
         return own(reported(due, step));
     }
@@ -356,8 +360,10 @@ public final class ApplicationTransaction<C> {
     }
 
     /** Tells whether {@link #after} must follow a statement. */
-    public boolean needsStepAfter(UserStatement statement, boolean isAlone) {
-        return isAlone ? !statement.isPlain() && !isMaintenance(statement) : entries.needsStepAfter(statement);
+    public boolean needsStepAfter(UserStatement statement, boolean isAutoCommitStatement) {
+        return isAutoCommitStatement
+                ? !statement.isPlain() && !isMaintenance(statement)
+                : entries.needsStepAfter(statement);
     }
 
     /**
@@ -379,7 +385,7 @@ public final class ApplicationTransaction<C> {
     }
 
     /** Completes unless a step of the guard has failed, which may have happened beside the last statement. */
-    public Mono<Void> unlessDoomed() {
+    public Mono<Void> failIfRollbackOnly() {
         return Mono.defer(this::doom);
     }
 
@@ -396,8 +402,8 @@ public final class ApplicationTransaction<C> {
         return Mono.using(
                         () -> gate.admit(null),
                         request -> own(step.onErrorResume(e -> ofSuccessor(e).flatMap(Mono::error)))
-                                .doOnError(gate::doom),
-                        Gate.Request::end)
+                                .doOnError(gate::markRollbackOnly),
+                        RequestBarrier.Request::end)
                 .onErrorComplete();
     }
 
@@ -515,7 +521,7 @@ public final class ApplicationTransaction<C> {
     private Mono<Throwable> ofSuccessor(Throwable error) {
         return hasLostSession(error)
                 .flatMap(isLost -> isLost && entries.hasEntered() ? successor() : Mono.empty())
-                .doOnNext(stale -> gate.doom(stale))
+                .doOnNext(stale -> gate.markRollbackOnly(stale))
                 .cast(Throwable.class)
                 .defaultIfEmpty(error);
     }
@@ -546,7 +552,7 @@ public final class ApplicationTransaction<C> {
             return Mono.empty();
         }
         return own(link.beside()
-                        .lend(second -> {
+                        .withConnection(second -> {
                             second.qualifyWith(notes.schema());
                             return compare(second).onErrorComplete(e -> second.isCancelled());
                         })
@@ -556,7 +562,7 @@ public final class ApplicationTransaction<C> {
                 .onErrorResume(StaleTokenException.class, Mono::just);
     }
 
-    private Mono<Void> compare(Link<?> over) {
+    private Mono<Void> compare(MonitoredSession<?> over) {
         return new Successors(chain.tokens()).compare(resource -> over.row(entries.highestToken(resource)));
     }
 
@@ -564,7 +570,7 @@ public final class ApplicationTransaction<C> {
     public Throwable ofCommit(Throwable error) {
         Dialect dialect = runner.dialect();
         return !(error instanceof FencingException) && dialect.endsConnection(error)
-                ? dialect.ofUser(what, Stage.COMMIT, error)
+                ? dialect.translateUserError(what, Stage.COMMIT, error)
                 : error;
     }
 

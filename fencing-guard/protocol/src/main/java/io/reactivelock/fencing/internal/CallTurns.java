@@ -4,7 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.turns.TurnWork;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -34,7 +34,7 @@ record CallTurns(List<TurnState> turns, @Nullable String operation) {
      */
     static @Nullable CallTurns in(ContextView context, Predicate<FencingToken> isChecked) {
         CallTurns marked = context.getOrDefault(CallTurns.class, null);
-        List<TurnState> around = Lender.isExempt(context) ? List.of() : KnownTurns.in(context);
+        List<TurnState> around = ConnectionTemplate.isExempt(context) ? List.of() : KnownTurns.in(context);
         if (around.isEmpty()) {
             return marked;
         }

@@ -15,10 +15,10 @@ public interface Dialect {
     Throwable ofConnecting(String what, Throwable error);
 
     /** Translates the error of the guard's own statement. Every database error becomes a guard exception. */
-    Throwable own(String what, Stage stage, Throwable error);
+    Throwable translateGuardError(String what, Stage stage, Throwable error);
 
     /** Translates the error of a user's statement, if it concerns the fence, the transaction or the connection. */
-    Throwable ofUser(String what, Stage stage, Throwable error);
+    Throwable translateUserError(String what, Stage stage, Throwable error);
 
     /** Tells whether a connection must be closed after an error, so that no later borrower gets it. */
     boolean endsConnection(Throwable error);
@@ -27,14 +27,14 @@ public interface Dialect {
     boolean isLost(Throwable error);
 
     /** Runs a call on a borrowed connection in auto-commit, or fails if it has a foreign transaction. */
-    <T> Mono<T> inAutoCommit(Link<?> link, String what, Supplier<Mono<T>> call);
+    <T> Mono<T> inAutoCommit(MonitoredSession<?> link, String what, Supplier<Mono<T>> call);
 
     /**
      * Asks the server to stop the running statement of a borrowed connection. (T4, G12)
      *
      * @param isLast whether the connection closes next
      */
-    Mono<Void> interrupt(Link<?> link, boolean isLast);
+    Mono<Void> interrupt(MonitoredSession<?> link, boolean isLast);
 
     SessionInspector inspector();
 
@@ -42,13 +42,13 @@ public interface Dialect {
     boolean isForeignTransaction(Throwable error);
 
     /** Asks the server for a foreign transaction, for a driver that does not know. Such a transaction never commits. */
-    <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements);
+    <T> Mono<T> unlessInTransaction(MonitoredSession<?> link, String what, Mono<T> statements);
 
     /** Returns the form of a transaction without a fence. After the start of the work, its begin rolls back first. */
     GuardTransaction.Form unfenced(String what, Isolation level);
 
     /** Asks for the session's default level. */
-    Mono<Isolation> isolation(Link<?> link);
+    Mono<Isolation> isolation(MonitoredSession<?> link);
 
     /** Tells whether a transaction can get its snapshot with a statement. */
     boolean mayTakeSnapshot(UserStatement statement);
@@ -58,7 +58,7 @@ public interface Dialect {
      *
      * @param isRepeatableRead the application's choice for this one transaction, if it has made one
      */
-    Mono<Boolean> keepsSnapshot(Link<?> link, @Nullable Boolean isRepeatableRead);
+    Mono<Boolean> keepsSnapshot(MonitoredSession<?> link, @Nullable Boolean isRepeatableRead);
 
     /** Tells whether a user's text plainly ends the open transaction. */
     boolean endsTransaction(String sql);
@@ -71,13 +71,13 @@ public interface Dialect {
     String withRowCount(String sql, long rows);
 
     /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
-    Mono<String> locate(Link<?> link);
+    Mono<String> locate(MonitoredSession<?> link);
 
     /**
      * Learns which routines the schema has, ahead of an entry that no {@link #locate} of this guard may have preceded.
      * A dialect that can repeat a call after a missing routine need not ask.
      */
-    default Mono<Void> learnVersion(Link<?> link) {
+    default Mono<Void> learnVersion(MonitoredSession<?> link) {
         return Mono.empty();
     }
 
@@ -96,10 +96,10 @@ public interface Dialect {
     default void heard(Reply reply) {}
 
     /** Rolls back, and restores the settings of the session. */
-    Mono<Void> rollBack(Link<?> link);
+    Mono<Void> rollBack(MonitoredSession<?> link);
 
     /** Signals the error of a call, after deciding whether its connection still leads to the primary. (E18) */
-    <T> Mono<T> failed(Link<?> link, Throwable error);
+    <T> Mono<T> failed(MonitoredSession<?> link, Throwable error);
 
     /** The first call of a JVM blocks while it reads its SQL from the class path. */
     Fences fences(CallRunner<?> runner, Leases leases);

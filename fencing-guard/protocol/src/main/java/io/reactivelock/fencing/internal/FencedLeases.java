@@ -7,7 +7,7 @@ import io.reactivelock.fencing.internal.turns.CancelledWork;
 import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.util.Collections;
 import java.util.List;
@@ -59,7 +59,7 @@ public final class FencedLeases<C> {
 
     /** Returns the tokens of a Context that a guard has fenced in any database. */
     public static SortedMap<String, FencingToken> anywhere(ContextView context) {
-        if (!context.hasKey(Lease.class) || Lender.isExempt(context)) {
+        if (!context.hasKey(Lease.class) || ConnectionTemplate.isExempt(context)) {
             return Collections.emptySortedMap();
         }
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
@@ -92,7 +92,7 @@ public final class FencedLeases<C> {
     }
 
     private @Nullable Chain<C> in(ContextView context, @Nullable String except) {
-        if (!isUsed || !context.hasKey(Lease.class) || Lender.isExempt(context)) {
+        if (!isUsed || !context.hasKey(Lease.class) || ConnectionTemplate.isExempt(context)) {
             return null;
         }
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
@@ -114,7 +114,7 @@ public final class FencedLeases<C> {
         Chain<C> chain = in(context, checked);
         return chain == null
                 ? Mono.empty()
-                : chain.on(connection, new SessionNotes()).check();
+                : chain.on(connection, new SessionState()).check();
     }
 
     /**
@@ -158,7 +158,7 @@ public final class FencedLeases<C> {
         }
 
         /** Returns the next transaction on a connection. */
-        public ApplicationTransaction<C> on(C connection, SessionNotes notes) {
+        public ApplicationTransaction<C> on(C connection, SessionState notes) {
             return new ApplicationTransaction<>(this, connection, notes);
         }
     }

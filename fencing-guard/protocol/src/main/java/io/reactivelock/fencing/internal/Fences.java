@@ -48,9 +48,9 @@ public interface Fences {
     /** Emits the token and its holder as {@code token@holder}, or an empty text. */
     Mono<String> highestToken(String resource);
 
-    Mono<Void> check(Link<?> callers, String resource, FencingToken token);
+    Mono<Void> check(MonitoredSession<?> callers, String resource, FencingToken token);
 
-    Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens);
+    Mono<Void> check(MonitoredSession<?> callers, Map<String, FencingToken> tokens);
 
     /** Returns the form of a guarded transaction, which records the operation unless it is null. */
     GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation);
@@ -67,7 +67,8 @@ public interface Fences {
     BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites();
 
     /** Returns the statements for the transactions of an application under some leases. */
-    Entries entries(Link<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionNotes notes);
+    TransactionFence entries(
+            MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes);
 
     void requireWrite(String sql);
 

@@ -3,8 +3,8 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors;
@@ -29,14 +29,14 @@ import reactor.util.context.Context;
  */
 public final class GuardTransaction<C> {
     private final Form form;
-    private final Link<C> link;
+    private final MonitoredSession<C> link;
     private final Dialect dialect;
     private final FencedLeases<C> fenced;
     private final Context context;
     private final Interrupts interrupts;
     private Supplier<Disposable> keepAlive = Disposables::disposed;
     private @Nullable FencingToken checked;
-    private volatile @Nullable Gate gate;
+    private volatile @Nullable RequestBarrier gate;
     private boolean refusesEndings;
     private boolean hasLockTimeout;
     private @Nullable Sql last;
@@ -70,7 +70,7 @@ public final class GuardTransaction<C> {
         }
     }
 
-    GuardTransaction(Form form, Link<C> link, CallRunner<C> runner, Context context) {
+    GuardTransaction(Form form, MonitoredSession<C> link, CallRunner<C> runner, Context context) {
         this.form = form;
         this.link = link;
         this.dialect = runner.dialect();
@@ -96,7 +96,7 @@ public final class GuardTransaction<C> {
         }
     }
 
-    public Link<C> link() {
+    public MonitoredSession<C> link() {
         return link;
     }
 
@@ -126,7 +126,7 @@ public final class GuardTransaction<C> {
     }
 
     boolean isWorkRunning() {
-        Gate ofWork = gate;
+        RequestBarrier ofWork = gate;
         return ofWork != null && !ofWork.isRevoked();
     }
 
@@ -166,7 +166,7 @@ public final class GuardTransaction<C> {
 
     /** Sends a commit, behind the statement of {@link #sendWithCommit}. */
     public Mono<Reply> sendCommit(String commit) {
-        return last == null ? link.send(commit) : Link.pipeline(link.send(last), link.send(commit));
+        return last == null ? link.send(commit) : MonitoredSession.pipeline(link.send(last), link.send(commit));
     }
 
     /**
@@ -175,7 +175,7 @@ public final class GuardTransaction<C> {
      */
     <T> Mono<T> duringWork(Mono<T> statements) {
         return Mono.defer(() -> {
-            Gate.Request request = Objects.requireNonNull(gate).admit(null);
+            RequestBarrier.Request request = Objects.requireNonNull(gate).admit(null);
             return statements.doOnTerminate(request::end).cache();
         });
     }
@@ -183,7 +183,7 @@ public final class GuardTransaction<C> {
     <T> Mono<T> run(Function<GuardTransaction<C>, Mono<T>> body) {
         link.cancellation().subscribe(null, cancelled -> interrupts.start());
         return Mono.defer(() -> form.open().apply(this))
-                .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
+                .onErrorMap(e -> dialect.translateGuardError(form.what(), Stage.OPEN, e))
                 // A failed begin can repeat on another connection. The work must not run twice. (A13)
                 .doOnNext(isToRun -> link.forbidRepeat())
                 .flatMap(isToRun -> isToRun ? body.apply(this) : Mono.empty())
@@ -194,7 +194,7 @@ public final class GuardTransaction<C> {
 
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
     <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
-        Gate gate = new Gate(form.what(), link.session(), link.pendingCalls(), true);
+        RequestBarrier gate = new RequestBarrier(form.what(), link.session(), link.pendingCalls(), true);
         gate.cancelledIf(link::isCancelled);
         this.gate = gate;
         if (refusesEndings) {
@@ -215,7 +215,7 @@ public final class GuardTransaction<C> {
      * Delays the work's outcome until its last request has ended, so that none arrives behind the commit or the
      * rollback. After a failure those requests will be rolled back anyway, so they are interrupted. (E22)
      */
-    private <T> Mono<T> afterWork(Gate gate, Signal<T> end) {
+    private <T> Mono<T> afterWork(RequestBarrier gate, Signal<T> end) {
         boolean isQuiet = gate.revoke();
         hasFailedWork = end.isOnError();
         Throwable failure = hasFailedWork ? end.getThrowable() : gate.misuse();
@@ -257,7 +257,7 @@ public final class GuardTransaction<C> {
             Mono<?> commit = form.commit().apply(this).doFirst(link::committing);
             return wasLent() && fenced.isUsed()
                     ? fenced.checkBeforeCommit(link.session().connection(), context, resource)
-                            .onErrorMap(e -> dialect.own(form.what(), Stage.OPEN, e))
+                            .onErrorMap(e -> dialect.translateGuardError(form.what(), Stage.OPEN, e))
                             .then(unlessCancelled(same -> commit))
                     : commit;
         });

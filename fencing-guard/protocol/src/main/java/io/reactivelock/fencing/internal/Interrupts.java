@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal;
 
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -18,13 +18,13 @@ final class Interrupts {
     /** The time for a statement to finish by itself. Most do, and an interrupt needs a new connection. */
     private static final Duration INTERVAL = Duration.ofMillis(50);
 
-    private final Link<?> link;
+    private final MonitoredSession<?> link;
     private final Sinks.Empty<Void> ended = Sinks.empty();
     private volatile boolean wasSent;
     private @Nullable Mono<Void> requests;
     private boolean hasEnded;
 
-    Interrupts(Link<?> link) {
+    Interrupts(MonitoredSession<?> link) {
         this.link = link;
     }
 
@@ -62,7 +62,7 @@ final class Interrupts {
             return Mono.empty();
         }
         ended.tryEmitEmpty();
-        return link.isUnusable() ? Lender.briefly(started) : started;
+        return link.isUnusable() ? ConnectionTemplate.briefly(started) : started;
     }
 
     boolean wasSent() {

@@ -341,7 +341,7 @@ public final class SqlGuard<C> {
         return fences;
     }
 
-    private Link<C> callers(C connection) {
+    private MonitoredSession<C> callers(C connection) {
         return runner.ofCaller(Objects.requireNonNull(connection, "connection"));
     }
 

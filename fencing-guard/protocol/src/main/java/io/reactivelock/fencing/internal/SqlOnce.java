@@ -173,7 +173,7 @@ public final class SqlOnce<C> {
         return transaction.lend(work);
     }
 
-    private Mono<String> store(Link<?> link, Operations.Operation id, String result) {
+    private Mono<String> store(MonitoredSession<?> link, Operations.Operation id, String result) {
         return id.store(link, result, maxResult).thenReturn(result);
     }
 

@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.internal.turns.TurnWork;
@@ -55,9 +55,9 @@ final class TransactionTurns {
             List<TurnState> ofSender,
             List<TurnState> owning,
             UserStatement statement,
-            boolean isAlone,
+            boolean isAutoCommitStatement,
             @Nullable Thread owner,
-            Gate gate) {
+            RequestBarrier gate) {
         TurnWork known = work;
         if (known == null && ofSender.isEmpty() && owning.isEmpty()) {
             return;
@@ -66,17 +66,17 @@ final class TransactionTurns {
         work = own;
         boolean dooms = !Collections.disjoint(ofSender, owning);
         try {
-            join(own, ofSender, statement, isAlone, owner);
+            join(own, ofSender, statement, isAutoCommitStatement, owner);
             dooms = true;
             join(own, owning, statement, true, owner);
         } catch (StaleTokenException late) {
-            if (dooms && !isAlone) {
-                gate.doom(late);
+            if (dooms && !isAutoCommitStatement) {
+                gate.markRollbackOnly(late);
             }
             throw late;
         }
-        sending(statement, isAlone);
-        if (!isAlone && owner != null) {
+        sending(statement, isAutoCommitStatement);
+        if (!isAutoCommitStatement && owner != null) {
             ofSender.forEach(TurnState::noteWatched);
         }
     }
@@ -97,11 +97,11 @@ final class TransactionTurns {
     }
 
     /** Notes an admitted statement, also one that the code around the turns sends. */
-    private void sending(UserStatement statement, boolean isAlone) {
+    private void sending(UserStatement statement, boolean isAutoCommitStatement) {
         if (statement.mayWrite()) {
             mayHaveWritten = true;
         }
-        if (isAlone || (statement.mayChangeTransaction() && !statement.isOnly(StatementKind.ROLLBACK))) {
+        if (isAutoCommitStatement || (statement.mayChangeTransaction() && !statement.isOnly(StatementKind.ROLLBACK))) {
             committing();
         }
     }

@@ -10,7 +10,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -72,7 +72,7 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * @return a context whose connections check no lease
      */
     static Context unchecked(Context context) {
-        return Lender.exempt(context);
+        return ConnectionTemplate.exempt(context);
     }
 
     /**

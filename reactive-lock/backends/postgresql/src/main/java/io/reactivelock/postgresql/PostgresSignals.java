@@ -74,7 +74,7 @@ final class PostgresSignals {
                 ? Mono.just(true)
                 : connections
                         .onDedicated(connection, LockCalls.processId())
-                        .map(ids -> ids.contains(PostgresDrivers.greetedId(connection)));
+                        .map(ids -> ids.contains(PostgresDrivers.handshakeSessionId(connection)));
     }
 
     private Flux<WaitSignal> poll() {

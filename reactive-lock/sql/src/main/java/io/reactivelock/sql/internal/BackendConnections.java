@@ -27,18 +27,18 @@ public abstract class BackendConnections {
     private static final Duration TO_EXAMINE = Duration.ofMillis(200);
 
     private final ReplyTimeouts timeouts;
-    private final ReplyTimeouts interrupts = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
-    private final ConnectionLender lender;
-    private final ConnectionLender bypass;
+    private final ReplyTimeouts interrupts = new ReplyTimeouts(ConnectionTemplate.LONGEST_INTERRUPT);
+    private final R2dbcConnectionTemplate lender;
+    private final R2dbcConnectionTemplate bypass;
     private final DedicatedConnection dedicated;
-    private final Turns turns = new Turns();
-    private final Doubts doubts = new Doubts(this::test);
+    private final SerialQueue turns = new SerialQueue();
+    private final IdleConnectionValidator doubts = new IdleConnectionValidator(this::test);
 
     @SuppressWarnings("this-escape") // the dedicated connection calls back only after its first statement
     protected BackendConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
         this.timeouts = new ReplyTimeouts(replyTimeout);
-        this.lender = new ConnectionLender(pool, timeouts, timeouts);
-        this.bypass = new ConnectionLender(PooledConnections.beside(direct), interrupts, timeouts);
+        this.lender = new R2dbcConnectionTemplate(pool, timeouts, timeouts);
+        this.bypass = new R2dbcConnectionTemplate(PooledConnections.beside(direct), interrupts, timeouts);
         this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::interruptInTurn);
     }
 
@@ -93,7 +93,7 @@ public abstract class BackendConnections {
 
     /** A refusal of the repeat says nothing about the first request, so each failure is an unknown outcome. (A4) */
     private <T> Mono<T> again(Mono<T> attempt, Throwable lost) {
-        return attempt.retryWhen(Retry.max(Lender.MOST_DEAD).filter(this::isLost))
+        return attempt.retryWhen(Retry.max(ConnectionTemplate.MOST_DEAD).filter(this::isLost))
                 .timeout(replyTimeout())
                 .onErrorMap(refusal -> {
                     IOException unknown = new IOException(lost.getMessage(), lost);
@@ -117,7 +117,7 @@ public abstract class BackendConnections {
      * cannot abandon sessions faster than a slow server ends them.
      */
     private Mono<Void> interruptInTurn(Connection closed) {
-        return turns.take(Lender.briefly(Mono.defer(() -> interrupt(closed))));
+        return turns.take(ConnectionTemplate.briefly(Mono.defer(() -> interrupt(closed))));
     }
 
     /** Sends a call on a new connection, because all others may be blocked. */

@@ -4,7 +4,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.util.context.Context;
 
-/** A connection of any driver from a {@link Lender}, which one subscription uses sequentially. */
+/** A connection of any driver from a {@link ConnectionTemplate}, which one subscription uses sequentially. */
 public abstract class Borrowed {
     private final Sinks.Empty<Void> cancellation = Sinks.unsafe().empty();
     private volatile boolean cancelled;
@@ -45,7 +45,7 @@ public abstract class Borrowed {
     }
 
     /** Returns the connection to its pool, or closes it if it is unusable, and then runs the callback. */
-    protected abstract void giveBack(Context context, Runnable then);
+    protected abstract void release(Context context, Runnable then);
 
     /** The signal that the borrower has cancelled. It never reaches a subscriber. */
     static final class Cancelled extends RuntimeException {

@@ -7,7 +7,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Signal;
 import reactor.util.context.Context;
 
-/** An R2DBC connection from a {@link ConnectionLender}. */
+/** An R2DBC connection from a {@link R2dbcConnectionTemplate}. */
 public final class BorrowedConnection extends Borrowed {
     private final Connection connection;
     private final ReplyTimeouts timeouts;
@@ -39,7 +39,7 @@ public final class BorrowedConnection extends Borrowed {
     }
 
     @Override
-    protected void giveBack(Context context, Runnable then) {
-        PooledConnections.giveBack(connection, isUnusable(), timeouts, context, then);
+    protected void release(Context context, Runnable then) {
+        PooledConnections.release(connection, isUnusable(), timeouts, context, then);
     }
 }

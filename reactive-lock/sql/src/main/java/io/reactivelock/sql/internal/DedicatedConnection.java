@@ -30,7 +30,7 @@ public final class DedicatedConnection {
     private final Function<Connection, Mono<Void>> interrupt;
 
     /** The server would run a statement from its buffer after the interrupt of an earlier one. (G12) */
-    private final Turns turns = new Turns();
+    private final SerialQueue turns = new SerialQueue();
 
     private final AtomicReference<@Nullable CompletableFuture<Connection>> current = new AtomicReference<>();
 

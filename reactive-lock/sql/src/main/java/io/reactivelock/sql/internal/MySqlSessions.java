@@ -101,10 +101,10 @@ public final class MySqlSessions {
     /**
      * Returns the address of a session, unless a proxy stands between that may give the session to another client.
      *
-     * @param greetedId the session id in the greeting of the connection
+     * @param handshakeSessionId the session id in the greeting of the connection
      */
-    public static Optional<MySqlAddress> directAddress(Object session, long greetedId) {
-        return firstAddress(session).filter(address -> address.session() == greetedId);
+    public static Optional<MySqlAddress> directAddress(Object session, long handshakeSessionId) {
+        return firstAddress(session).filter(address -> address.session() == handshakeSessionId);
     }
 
     /** Returns the address that a session had at its first use. A proxy may have given it to another client since. */

@@ -21,7 +21,7 @@ import reactor.core.publisher.Mono;
  * (G10)
  */
 public final class SqlServerConnections {
-    private final ConnectionLender lender;
+    private final R2dbcConnectionTemplate lender;
     private final ReplyTimeouts timeouts;
     private final Duration lockTimeout;
     private final Duration connectTimeout;
@@ -31,16 +31,17 @@ public final class SqlServerConnections {
         this.lockTimeout = lockTimeout;
         this.connectTimeout = connectTimeout;
         this.timeouts = new ReplyTimeouts(replyTimeout);
-        this.lender =
-                new ConnectionLender(Objects.requireNonNull(pool, "pool"), new ReplyTimeouts(connectTimeout), timeouts);
+        this.lender = new R2dbcConnectionTemplate(
+                Objects.requireNonNull(pool, "pool"), new ReplyTimeouts(connectTimeout), timeouts);
     }
 
     /** Lends a connection. A cancel discards it, because a statement or a transaction may still be open. */
     public <T> Mono<T> use(Function<Connection, Mono<T>> work) {
-        return lender.lend(borrowed -> borrowed.unlessCancelled(Mono.defer(() -> work.apply(borrowed.connection())))
-                        .doOnError(
-                                e -> borrowed.isCancelled() || SqlServerFailure.endsConnection(e),
-                                e -> borrowed.markUnusable()))
+        return lender.withConnection(
+                        borrowed -> borrowed.unlessCancelled(Mono.defer(() -> work.apply(borrowed.connection())))
+                                .doOnError(
+                                        e -> borrowed.isCancelled() || SqlServerFailure.endsConnection(e),
+                                        e -> borrowed.markUnusable()))
                 .onErrorMap(NoConnectionException.class, this::ofConnecting);
     }
 

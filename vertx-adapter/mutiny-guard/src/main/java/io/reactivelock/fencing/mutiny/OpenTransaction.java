@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.mutiny;
 
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.Handle;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Transaction;
 import java.lang.reflect.Method;
@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  * and the client sees none that began with plain SQL.
  */
 final class OpenTransaction extends Handle {
-    private OpenTransaction(SqlConnection handle, Gate gate) {
+    private OpenTransaction(SqlConnection handle, RequestBarrier gate) {
         super(handle, gate);
     }
 
-    static SqlConnection around(SqlConnection handle, Gate gate) {
+    static SqlConnection around(SqlConnection handle, RequestBarrier gate) {
         Class<?>[] type = {SqlConnection.class};
         return (SqlConnection)
                 Proxy.newProxyInstance(SqlConnection.class.getClassLoader(), type, new OpenTransaction(handle, gate));

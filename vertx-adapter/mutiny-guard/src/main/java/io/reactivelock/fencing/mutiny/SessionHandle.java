@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.mutiny;
 
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.Handle;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.smallrye.mutiny.Uni;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -20,7 +20,10 @@ final class SessionHandle extends Handle {
     private final SessionTransaction transaction;
 
     private SessionHandle(
-            Mutiny.Session session, ReactiveConnectionSupplier delegate, Gate gate, SessionTransaction transaction) {
+            Mutiny.Session session,
+            ReactiveConnectionSupplier delegate,
+            RequestBarrier gate,
+            SessionTransaction transaction) {
         super(session, gate);
         this.delegate = delegate;
         this.transaction = transaction;
@@ -28,7 +31,10 @@ final class SessionHandle extends Handle {
 
     /** The second interface lets the lock client see the open transaction. */
     static Mutiny.Session of(
-            Mutiny.Session session, ReactiveConnectionSupplier delegate, Gate gate, SessionTransaction transaction) {
+            Mutiny.Session session,
+            ReactiveConnectionSupplier delegate,
+            RequestBarrier gate,
+            SessionTransaction transaction) {
         Class<?>[] types = {Mutiny.Session.class, ReactiveConnectionSupplier.class};
         return (Mutiny.Session) Proxy.newProxyInstance(
                 Mutiny.Session.class.getClassLoader(), types, new SessionHandle(session, delegate, gate, transaction));

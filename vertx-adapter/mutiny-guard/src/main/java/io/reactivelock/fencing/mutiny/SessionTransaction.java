@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.mutiny;
 
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.mutiny.internal.Contexts;
 import io.reactivelock.pgguard.internal.ClientHandle;
@@ -57,7 +57,7 @@ final class SessionTransaction implements Mutiny.Transaction {
 
     /** Runs the user's work, and sends its changes. */
     <T> Uni<T> run(SqlConnection handle, Function<Mutiny.Session, Uni<? extends T>> work) {
-        Gate gate = ClientHandle.gateOf(handle);
+        RequestBarrier gate = ClientHandle.gateOf(handle);
         return unit.open(OpenTransaction.around(handle, gate)).chain(opened -> {
             session = opened;
             Mutiny.Session lent = SessionHandle.of(unit.forMutiny(opened), opened, gate, this);

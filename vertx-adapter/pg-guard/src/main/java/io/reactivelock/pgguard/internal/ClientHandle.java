@@ -1,10 +1,10 @@
 package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.Handle;
 import io.reactivelock.fencing.internal.session.HandleType;
 import io.reactivelock.fencing.internal.session.PendingCalls;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -32,16 +32,16 @@ public final class ClientHandle extends Handle {
 
     private static final Set<String> ENDINGS = Set.of("begin", "resetConnection", "changeUser");
 
-    private ClientHandle(Object target, Gate gate) {
+    private ClientHandle(Object target, RequestBarrier gate) {
         super(target, gate);
     }
 
-    static SqlConnection of(SqlConnection connection, Gate gate) {
+    static SqlConnection of(SqlConnection connection, RequestBarrier gate) {
         return (SqlConnection) new ClientHandle(connection, gate).proxy(INTERFACES);
     }
 
     /** Returns the gate of a work's connection, for a further handle on top of it. */
-    public static Gate gateOf(SqlConnection handle) {
+    public static RequestBarrier gateOf(SqlConnection handle) {
         return ((ClientHandle) Proxy.getInvocationHandler(handle)).gate;
     }
 
@@ -64,7 +64,7 @@ public final class ClientHandle extends Handle {
         if (ENDINGS.contains(name)) {
             return Future.failedFuture(gate.refuse(name));
         }
-        Gate.Request request;
+        RequestBarrier.Request request;
         try {
             request = gate.admit(null).countedAs(PendingCalls.FOR_SERVER);
         } catch (FencingGuardException refusal) {

@@ -1,11 +1,11 @@
 package io.reactivelock.pgguard.internal;
 
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;
-import io.reactivelock.sql.internal.drivers.NettyWire;
-import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
+import io.reactivelock.sql.internal.drivers.NettySocket;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -138,13 +138,13 @@ class ClientSession implements SqlSession<SqlConnection> {
     }
 
     @Override
-    public long greetedId() {
+    public long handshakeSessionId() {
         return -1;
     }
 
     @Override
-    public Optional<Wire> wire() {
-        return ClientInternals.pipeline(identity).map(handlers -> NettyWire.of(handlers.channel()));
+    public Optional<DriverSocket> wire() {
+        return ClientInternals.pipeline(identity).map(handlers -> NettySocket.of(handlers.channel()));
     }
 
     @Override
@@ -159,7 +159,7 @@ class ClientSession implements SqlSession<SqlConnection> {
     }
 
     @Override
-    public SqlConnection handle(Gate gate) {
+    public SqlConnection handle(RequestBarrier gate) {
         return ClientHandle.of(connection, gate);
     }
 

@@ -1,7 +1,7 @@
 package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.vertx.core.AsyncResult;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
@@ -15,7 +15,7 @@ import reactor.core.publisher.Operators;
 /** A stream of rows in a user's work. It fetches by itself, so it is one request, which the end of the work closes. */
 final class GatedRowStream<T> implements RowStream<T> {
     private final RowStream<T> rows;
-    private final Gate gate;
+    private final RequestBarrier gate;
 
     /** The rows that the reader has asked for. A stream without any does not wait for the server. */
     private final AtomicLong demand = new AtomicLong(Long.MAX_VALUE);
@@ -27,9 +27,9 @@ final class GatedRowStream<T> implements RowStream<T> {
     private @Nullable Throwable refusal;
 
     /** The request of a stream that has a handler, and has neither ended nor been closed. */
-    private final AtomicReference<Gate.@Nullable Request> reading = new AtomicReference<>();
+    private final AtomicReference<RequestBarrier.@Nullable Request> reading = new AtomicReference<>();
 
-    GatedRowStream(RowStream<T> rows, Gate gate) {
+    GatedRowStream(RowStream<T> rows, RequestBarrier gate) {
         this.rows = rows;
         this.gate = gate;
         rows.exceptionHandler(error -> ended(onError, error));
@@ -79,7 +79,7 @@ final class GatedRowStream<T> implements RowStream<T> {
         }
     }
 
-    private static void end(Gate.@Nullable Request request) {
+    private static void end(RequestBarrier.@Nullable Request request) {
         if (request != null) {
             request.end();
         }
@@ -87,7 +87,7 @@ final class GatedRowStream<T> implements RowStream<T> {
 
     @Override
     public synchronized Future<Void> close() {
-        Gate.Request request = reading.getAndSet(null);
+        RequestBarrier.Request request = reading.getAndSet(null);
         return rows.close().onComplete(closed -> end(request));
     }
 

@@ -60,7 +60,7 @@ final class PgSession extends ClientSession {
     }
 
     @Override
-    public long greetedId() {
+    public long handshakeSessionId() {
         return connection() instanceof PgConnection pg ? pg.processId() : -1;
     }
 

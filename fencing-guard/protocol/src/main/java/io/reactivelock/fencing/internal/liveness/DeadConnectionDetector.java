@@ -4,9 +4,9 @@ import io.reactivelock.fencing.internal.session.CountedRequest;
 import io.reactivelock.fencing.internal.session.PendingCalls;
 import io.reactivelock.fencing.internal.session.PhysicalConnection;
 import io.reactivelock.shared.internal.Texts;
-import io.reactivelock.sql.internal.Doubts;
+import io.reactivelock.sql.internal.IdleConnectionValidator;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
 import io.reactivelock.sql.internal.drivers.LostPackets;
-import io.reactivelock.sql.internal.drivers.Wire;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -56,9 +56,9 @@ public final class DeadConnectionDetector {
     private static final int TO_READ_AGAIN = 5;
 
     private final Duration limit;
-    private final ServerQuestions questions;
-    private final Function<Collection<Wire>, Mono<LostPackets>> sockets;
-    private final Doubts doubts;
+    private final SessionActivityProbe questions;
+    private final Function<Collection<DriverSocket>, Mono<LostPackets>> sockets;
+    private final IdleConnectionValidator doubts;
     private final Set<PendingCalls> busy = ConcurrentHashMap.newKeySet();
     private final Consumer<PendingCalls> onBusy = this::add;
     private final Consumer<PendingCalls> onIdle = busy::remove;
@@ -81,9 +81,9 @@ public final class DeadConnectionDetector {
      */
     public DeadConnectionDetector(
             Duration limit,
-            ServerQuestions questions,
-            Function<Collection<Wire>, Mono<LostPackets>> sockets,
-            Doubts doubts) {
+            SessionActivityProbe questions,
+            Function<Collection<DriverSocket>, Mono<LostPackets>> sockets,
+            IdleConnectionValidator doubts) {
         this.limit = limit;
         this.questions = questions;
         this.sockets = sockets;
@@ -170,7 +170,8 @@ public final class DeadConnectionDetector {
 
     private void readSockets(List<Silence> silent) {
         boolean isDue = ++sinceReading >= TO_READ_AGAIN || silent.stream().anyMatch(Silence::missesPackets);
-        List<Wire> wires = silent.stream().flatMap(one -> one.wire().stream()).toList();
+        List<DriverSocket> wires =
+                silent.stream().flatMap(one -> one.wire().stream()).toList();
         if (isDue && !wires.isEmpty() && isReading.compareAndSet(false, true)) {
             sinceReading = 0;
             sockets.apply(wires)

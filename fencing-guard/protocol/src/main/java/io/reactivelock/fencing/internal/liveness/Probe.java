@@ -45,7 +45,7 @@ public final class Probe extends Borrowed {
     }
 
     @Override
-    protected void giveBack(Context context, Runnable then) {
+    protected void release(Context context, Runnable then) {
         if (isUnusable()) {
             session.cut();
         }

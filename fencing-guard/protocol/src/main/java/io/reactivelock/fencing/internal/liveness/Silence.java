@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal.liveness;
 
 import io.reactivelock.fencing.internal.session.PendingCalls;
-import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
 import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -61,7 +61,7 @@ final class Silence {
         return pendingCalls;
     }
 
-    Optional<Wire> wire() {
+    Optional<DriverSocket> wire() {
         return pendingCalls.wire();
     }
 

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import reactor.core.publisher.Mono;
 
@@ -20,7 +20,7 @@ record MySqlBoundaries(long begins, long commits, long rollbacks) {
     private static final String ASK =
             "SHOW SESSION STATUS WHERE Variable_name IN ('Com_begin', 'Com_commit', 'Com_rollback')";
 
-    static Mono<MySqlBoundaries> of(Link<?> link) {
+    static Mono<MySqlBoundaries> of(MonitoredSession<?> link) {
         return link.send(ASK)
                 .map(reply -> new MySqlBoundaries(
                         count(reply, "Com_begin"), count(reply, "Com_commit"), count(reply, "Com_rollback")));

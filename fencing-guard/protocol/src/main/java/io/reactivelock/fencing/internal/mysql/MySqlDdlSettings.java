@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import reactor.core.publisher.Mono;
 
 /** The settings of a session that the guard changes for its DDL and its probes. No rollback restores them. (G10) */
@@ -20,7 +20,7 @@ final class MySqlDdlSettings {
      * Runs statements that may change the mode and the lock timeouts, and then restores the session. A session that
      * cannot be restored is given up, which does not change the outcome. Calls must not be nested.
      */
-    static <T> Mono<T> restoring(Link<?> link, Mono<T> statements) {
+    static <T> Mono<T> restoring(MonitoredSession<?> link, Mono<T> statements) {
         Mono<?> restore = Mono.defer(() -> link.isUnusable() ? Mono.empty() : link.send(RESTORE))
                 .doOnError(e -> link.markUnusable())
                 .onErrorComplete();

@@ -4,7 +4,7 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.shared.internal.FailureReason;
@@ -41,7 +41,7 @@ final class MySqlDefiners {
     }
 
     /** Fails if the triggers of a table in the session's database are broken. */
-    Mono<Void> verify(Link<?> link, String what) {
+    Mono<Void> verify(MonitoredSession<?> link, String what) {
         return triggers(link, MySqlTriggers.ofOthers(what))
                 .filter(trigger -> trigger.column() != null)
                 .distinct(Trigger::table)
@@ -64,7 +64,7 @@ final class MySqlDefiners {
     }
 
     /** Emits the state of a table's triggers; those of this user count as working. The caller restores the settings. */
-    Mono<State> of(Link<?> link, String what, MySqlTable table) {
+    Mono<State> of(MonitoredSession<?> link, String what, MySqlTable table) {
         return triggers(link, MySqlTriggers.ofOthers(what, table)).collectList().flatMap(others -> {
             if (others.isEmpty()) {
                 return Mono.just(State.WORKING);
@@ -82,7 +82,7 @@ final class MySqlDefiners {
     }
 
     /** The first UPDATE fires no trigger. It shows that a missing right in the second is not that of this user. */
-    private Mono<State> probe(Link<?> link, MySqlTable table, Trigger trigger) {
+    private Mono<State> probe(MonitoredSession<?> link, MySqlTable table, Trigger trigger) {
         String column = Objects.requireNonNull(trigger.column());
         Mono<State> fire = link.send(MySqlTriggers.touch(table, column, 1))
                 .thenReturn(State.UNKNOWN)
@@ -96,7 +96,7 @@ final class MySqlDefiners {
                 .doOnError(e -> link.markUnusable()); // the transaction may still be open
     }
 
-    private static Flux<Trigger> triggers(Link<?> link, FenceCall call) {
+    private static Flux<Trigger> triggers(MonitoredSession<?> link, FenceCall call) {
         return link.send(call).flatMapIterable(Reply::rows).map(Trigger::of);
     }
 

@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal.mysql;
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
@@ -25,7 +25,7 @@ final class MySqlDefinitions {
     private final CallRunner<?> runner;
     private final MySqlErrors errors;
     private final MySqlDefiners definers;
-    private final MySqlRights rights;
+    private final MySqlPrivileges rights;
     private final MySqlShortcuts shortcuts;
     private final MySqlGenerations generations;
     private final MySqlSchema schema = MySqlSchema.load();
@@ -35,7 +35,7 @@ final class MySqlDefinitions {
         this.errors = errors;
         this.shortcuts = shortcuts;
         this.generations = generations;
-        this.rights = new MySqlRights(errors);
+        this.rights = new MySqlPrivileges(errors);
         this.definers = new MySqlDefiners(errors);
     }
 
@@ -50,7 +50,7 @@ final class MySqlDefinitions {
     }
 
     /** A user who may not create procedures keeps the complete schema of an earlier release. */
-    private Mono<Void> create(Link<?> link, List<String> existing) {
+    private Mono<Void> create(MonitoredSession<?> link, List<String> existing) {
         List<String> missing = schema.create(existing);
         if (missing.isEmpty()) {
             return Mono.empty();
@@ -100,7 +100,7 @@ final class MySqlDefinitions {
      * shows that they work, or if the probe shows nothing and this user may not replace them.
      */
     private Mono<Void> install(
-            Link<?> link, String what, MySqlTable table, MySqlTriggers triggers, List<String> before) {
+            MonitoredSession<?> link, String what, MySqlTable table, MySqlTriggers triggers, List<String> before) {
         Mono<Void> replace = run(link, triggers.replace(before));
         Mono<Void> complete = run(link, triggers.install(before));
         return definers.of(link, what, table).flatMap(state -> switch (state) {
@@ -135,7 +135,7 @@ final class MySqlDefinitions {
      * Runs DDL on a user's table. It waits for the table only up to the lock timeout, because the application's
      * statements queue behind waiting DDL.
      */
-    private Mono<Void> alter(String what, Function<Link<?>, Mono<Void>> statements) {
+    private Mono<Void> alter(String what, Function<MonitoredSession<?>, Mono<Void>> statements) {
         return runner.committed(
                 what,
                 link -> MySqlDdlSettings.restoring(
@@ -146,25 +146,25 @@ final class MySqlDefinitions {
     }
 
     /** Emits the existing objects if they suffice. */
-    private Mono<List<String>> verify(Link<?> link, String what) {
+    private Mono<List<String>> verify(MonitoredSession<?> link, String what) {
         return objects(link, what)
                 .doOnNext(existing -> schema.verify(what, existing))
                 .doOnNext(shortcuts::learnFrom)
                 .doOnNext(generations::learnFrom);
     }
 
-    private Mono<List<String>> objects(Link<?> link, String what) {
+    private Mono<List<String>> objects(MonitoredSession<?> link, String what) {
         return link.send(MySqlSchema.EXISTING).map(Reply::texts).onErrorMap(e -> errors.own(what, Stage.OPEN, e));
     }
 
     /** Several instances start at once, so another one can have run the same DDL since the catalogue was read. */
-    private Mono<Void> run(Link<?> link, List<String> statements) {
+    private Mono<Void> run(MonitoredSession<?> link, List<String> statements) {
         return Flux.fromIterable(statements)
                 .concatMap(sql -> link.send(sql).onErrorComplete(errors::isAlreadyDone))
                 .then();
     }
 
-    private static Mono<List<String>> texts(Link<?> link, FenceCall call) {
+    private static Mono<List<String>> texts(MonitoredSession<?> link, FenceCall call) {
         return link.send(call).map(Reply::texts);
     }
 }

@@ -4,7 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import java.util.List;
 import java.util.Locale;
@@ -18,7 +18,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * The procedure calls for the leases of one application's connection. Each method chooses among the procedures that the
- * schema has. {@link MySqlEntries} decides when they are sent, and keeps the state.
+ * schema has. {@link MySqlTransactionFence} decides when they are sent, and keeps the state.
  */
 final class MySqlEntryCalls {
     /** Ends with its transaction, and so shows whether a statement has ended that transaction. */
@@ -34,14 +34,18 @@ final class MySqlEntryCalls {
         NONE
     }
 
-    private final Link<?> link;
+    private final MonitoredSession<?> link;
     private final MySqlFences fences;
     private final MySqlErrors errors;
     private final String what;
     private final SortedMap<String, FencingToken> tokens;
 
     MySqlEntryCalls(
-            Link<?> link, MySqlFences fences, MySqlErrors errors, String what, SortedMap<String, FencingToken> tokens) {
+            MonitoredSession<?> link,
+            MySqlFences fences,
+            MySqlErrors errors,
+            String what,
+            SortedMap<String, FencingToken> tokens) {
         this.link = link;
         this.fences = fences;
         this.errors = errors;
@@ -77,7 +81,8 @@ final class MySqlEntryCalls {
     /** Checks the leases for one of the purposes that the script explains. */
     Mono<Reply> hold(String purpose) {
         return settings()
-                .flatMap(settings -> link.sendPatiently(fences.sql().hold(tokens, purpose, settings.isInCluster())));
+                .flatMap(settings ->
+                        link.sendWithoutTimeout(fences.sql().hold(tokens, purpose, settings.isInCluster())));
     }
 
     /**
@@ -106,7 +111,7 @@ final class MySqlEntryCalls {
 
     private Mono<Reply> holdFor(String purpose, boolean isInCluster) {
         String call = fences.sql().holdStatement(tokens, purpose, isInCluster);
-        return fences.generations().send(link, () -> link.sendPatiently(call), () -> hold("statement"));
+        return fences.generations().send(link, () -> link.sendWithoutTimeout(call), () -> hold("statement"));
     }
 
     /** Checks the leases, and returns the session to auto-commit. Emits false if the schema lacks that procedure. */
@@ -114,7 +119,7 @@ final class MySqlEntryCalls {
         return fences.generations()
                 .send(
                         link,
-                        () -> link.sendPatiently(fences.sql().holdStatement(tokens, "alone", false))
+                        () -> link.sendWithoutTimeout(fences.sql().holdStatement(tokens, "alone", false))
                                 .thenReturn(true),
                         () -> hold("statement").thenReturn(false));
     }
@@ -132,7 +137,7 @@ final class MySqlEntryCalls {
             if (!link.session().keepsSession()) {
                 return Mono.just("the driver may change its session, as with several hosts or autoReconnect");
             }
-            if (!settings.sessionId().equals(Long.toString(link.session().greetedId()))) {
+            if (!settings.sessionId().equals(Long.toString(link.session().handshakeSessionId()))) {
                 return Mono.just("a proxy may change the session");
             }
             return fences.releasedTriggers()
@@ -144,7 +149,7 @@ final class MySqlEntryCalls {
 
     /** Follows a statement in real auto-commit. */
     Mono<Left> afterAlone() {
-        return link.withRow(link.sendPatiently(fences.sql().afterStatement(tokens)))
+        return link.withRow(link.sendWithoutTimeout(fences.sql().afterStatement(tokens)))
                 .map(reply -> Left.valueOf(reply.text().toUpperCase(Locale.ROOT)));
     }
 
@@ -161,7 +166,7 @@ final class MySqlEntryCalls {
 
     /** The shortcut only locks the fence, which the other nodes of a cluster would not see. (E16) */
     Mono<Reply> commit(boolean restarts) {
-        Supplier<Mono<Reply>> quick = () -> link.sendPatiently(fences.sql().quickCommit(tokens, restarts));
+        Supplier<Mono<Reply>> quick = () -> link.sendWithoutTimeout(fences.sql().quickCommit(tokens, restarts));
         Supplier<Mono<Reply>> general = () -> hold(restarts ? "restart" : "commit");
         return link.withRow(settings()
                 .flatMap(settings -> settings.isInCluster() || tokens.size() > 1

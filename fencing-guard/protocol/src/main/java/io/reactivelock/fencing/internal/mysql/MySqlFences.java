@@ -5,13 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
 import io.reactivelock.fencing.internal.Leases;
-import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.TransactionFence;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.postgresql.FenceCall;
@@ -130,7 +130,7 @@ final class MySqlFences implements Fences {
     }
 
     /** The procedure commits, so a lost reply leaves the outcome unknown. The same holder may repeat it. (E3) */
-    private Mono<Void> advance(Link<?> link, String resource, FencingToken token, FenceCall call) {
+    private Mono<Void> advance(MonitoredSession<?> link, String resource, FencingToken token, FenceCall call) {
         return link.withRow(send(link, call, "fencing_guard_advance_2"))
                 .doOnNext(this::reportEnded)
                 .onErrorMap(e -> errors.own(call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))
@@ -138,12 +138,12 @@ final class MySqlFences implements Fences {
     }
 
     /** Sends a call, or else the procedure of the first generation that has the same parameters. */
-    private Mono<Reply> send(Link<?> link, FenceCall call, String released) {
+    private Mono<Reply> send(MonitoredSession<?> link, FenceCall call, String released) {
         return generations.send(
                 link, () -> link.send(call), () -> link.send(MySqlFenceSql.ofFirstGeneration(call, released)));
     }
 
-    private Mono<Reply> sendCheck(Link<?> link, String resource, FencingToken token, ContextView context) {
+    private Mono<Reply> sendCheck(MonitoredSession<?> link, String resource, FencingToken token, ContextView context) {
         return send(link, fence.check(resource, token, lease(context, token)), "fencing_guard_check");
     }
 
@@ -181,7 +181,7 @@ final class MySqlFences implements Fences {
     }
 
     @Override
-    public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
+    public Mono<Void> check(MonitoredSession<?> callers, String resource, FencingToken token) {
         String what = MySqlFenceSql.what("check of", resource, token);
         return Mono.deferContextual(context -> {
                     Mono<Reply> check = Mono.defer(() -> sendCheck(callers, resource, token, context));
@@ -195,7 +195,7 @@ final class MySqlFences implements Fences {
     }
 
     @Override
-    public Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens) {
+    public Mono<Void> check(MonitoredSession<?> callers, Map<String, FencingToken> tokens) {
         if (tokens.size() > PostgresFence.MAX_RESOURCES) {
             throw new IllegalArgumentException(
                     "tokens must have at most " + PostgresFence.MAX_RESOURCES + " resources, but had " + tokens.size());
@@ -212,7 +212,7 @@ final class MySqlFences implements Fences {
         return new GuardTransaction.Form(
                 what,
                 transaction -> {
-                    Link<?> link = transaction.link();
+                    MonitoredSession<?> link = transaction.link();
                     FenceCall begin = fence.begin(resource, token, operation, lease(transaction.context(), token));
                     return link.withRow(send(link, begin, "fencing_guard_begin"))
                             .doOnNext(this::reportEnded)
@@ -230,10 +230,11 @@ final class MySqlFences implements Fences {
     public GuardTransaction.Form entering(
             GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
         String what = write.what();
-        Function<Link<?>, Entries> entries = link -> entries(link, what, others, new SessionNotes());
+        Function<MonitoredSession<?>, TransactionFence> entries =
+                link -> entries(link, what, others, new SessionState());
         return write.afterOpen(transaction -> {
-                    Link<?> link = transaction.link();
-                    Entries entry = entries.apply(link);
+                    MonitoredSession<?> link = transaction.link();
+                    TransactionFence entry = entries.apply(link);
                     transaction.cleanUpWith(Mono.defer(() -> entry.rollBack(Mono.empty())));
                     return entry.open(new TreeMap<>())
                             .then(sendCheck(link, resource, token, transaction.context()))
@@ -252,8 +253,9 @@ final class MySqlFences implements Fences {
     }
 
     @Override
-    public Entries entries(Link<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionNotes notes) {
-        return new MySqlEntries(callers, this, errors, what, tokens, notes);
+    public TransactionFence entries(
+            MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes) {
+        return new MySqlTransactionFence(callers, this, errors, what, tokens, notes);
     }
 
     MySqlFenceSql sql() {

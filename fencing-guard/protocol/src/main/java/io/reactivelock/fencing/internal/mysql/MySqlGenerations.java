@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import java.util.Collection;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +38,7 @@ final class MySqlGenerations {
      * call can follow it. That call must succeed before today's procedures count as missing: a session that an
      * application has left in another database finds neither.
      */
-    <T> Mono<T> send(Link<?> link, Supplier<Mono<T>> current, Supplier<Mono<T>> released) {
+    <T> Mono<T> send(MonitoredSession<?> link, Supplier<Mono<T>> current, Supplier<Mono<T>> released) {
         Long missed = missedAt;
         if (missed != null && now() - missed < NEXT_LOOK_SECONDS) {
             return released.get();

@@ -31,12 +31,12 @@ record MySqlInspector(MySqlErrors errors) implements SessionInspector {
 
     @Override
     public Mono<Boolean> works(Probe other, PhysicalConnection silent, long silentSeconds) {
-        long greeted = silent.greetedId();
+        long greeted = silent.handshakeSessionId();
         Optional<MySqlAddress> first = MySqlSessions.firstAddress(silent.identity());
         // The client of Vert.x does not keep its greeting, so only the first address names its session.
         long id = greeted > 0 ? greeted : first.map(MySqlAddress::session).orElse(-1L);
         String namesSession = first.map(address -> address.session() == id ? address.isThisServer() : "FALSE")
-                .orElse(id > 0 ? "CONNECTION_ID() = " + other.connection().greetedId() : "FALSE");
+                .orElse(id > 0 ? "CONNECTION_ID() = " + other.connection().handshakeSessionId() : "FALSE");
         return other.send(String.format(Locale.ROOT, LOOK, id, namesSession, (silentSeconds + 1) / 2))
                 .map(Reply::text)
                 .flatMap(seen -> seen.equals("UNLISTED") ? exists(other, id) : Mono.just(seen.equals("WORKING")));

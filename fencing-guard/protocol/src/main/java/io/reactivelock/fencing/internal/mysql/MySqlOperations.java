@@ -5,7 +5,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
@@ -36,30 +36,30 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         }
 
         @Override
-        public Mono<Start> begin(Link<?> link) {
+        public Mono<Start> begin(MonitoredSession<?> link) {
             return started(link, insert(link));
         }
 
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
-            Link<?> link = transaction.link();
+            MonitoredSession<?> link = transaction.link();
             return started(link, dialect.open(transaction, what(), level, insert.parameters(), maxWait, insert(link)));
         }
 
-        private Mono<Boolean> insert(Link<?> link) {
+        private Mono<Boolean> insert(MonitoredSession<?> link) {
             return MySqlWaits.pipelined(link, maxWait, link.send(insert))
                     .thenReturn(true)
                     .onErrorReturn(dialect.errors()::isDuplicateKey, false);
         }
 
-        private Mono<Start> started(Link<?> link, Mono<Boolean> isFirst) {
+        private Mono<Start> started(MonitoredSession<?> link, Mono<Boolean> isFirst) {
             MySqlErrors errors = dialect.errors();
             return isFirst.flatMap(first -> first ? Mono.just(new Start(true, null)) : done(link))
                     .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
         }
 
         /** The failed insert has locked the row, so it is there unless a trigger or another index rejected the id. */
-        private Mono<Start> done(Link<?> link) {
+        private Mono<Start> done(MonitoredSession<?> link) {
             return link.send(MySqlOperationSql.result(consumer, id)).map(reply -> {
                 if (reply.rows().isEmpty()) {
                     throw new FencingGuardException(
@@ -74,7 +74,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
         /** Outside strict mode, the server cuts a long result without an error, so a query looks for that. */
         @Override
-        public Mono<?> store(Link<?> link, String result, int maxResult) {
+        public Mono<?> store(MonitoredSession<?> link, String result, int maxResult) {
             FenceCall call = MySqlOperationSql.remember(consumer, id, result, maxResult);
             Optional<FenceCall> truncated = MySqlOperationSql.truncated(consumer, id, result);
             return link.send(call)
@@ -82,7 +82,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
                     .then(truncated.map(link::send).orElseGet(Mono::empty))
                     .filter(found -> !found.rows().isEmpty())
                     .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(call.what(), null)))
-                    .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
+                    .onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e));
         }
 
         /** A failed statement would not stop the commit, so the commit waits for the reply. */
@@ -92,7 +92,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         }
 
         @Override
-        public Mono<String> lookUp(Link<?> link) {
+        public Mono<String> lookUp(MonitoredSession<?> link) {
             return link.send(MySqlOperationSql.lookUp(consumer, id))
                     .filter(reply -> !reply.rows().isEmpty())
                     .mapNotNull(reply -> MySqlOperationSql.parseResult((String) reply.value(0)));
@@ -111,7 +111,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         return runner.run(
                 dialect.unfenced(call.what(), Isolation.READ_COMMITTED),
                 transaction -> MySqlUpdates.count(transaction.link(), Sql.of(call))
-                        .onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e)));
+                        .onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e)));
     }
 
     /**

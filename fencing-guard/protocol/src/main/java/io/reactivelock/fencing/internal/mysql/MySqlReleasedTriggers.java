@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
@@ -38,7 +38,7 @@ final class MySqlReleasedTriggers {
      *
      * @param keepsSnapshot whether further statements can follow in the link's transaction
      */
-    Mono<Boolean> exist(Link<?> link, boolean keepsSnapshot) {
+    Mono<Boolean> exist(MonitoredSession<?> link, boolean keepsSnapshot) {
         return Mono.justOrEmpty(exist)
                 .switchIfEmpty(Mono.defer(() -> ask(link, keepsSnapshot).map(tables -> {
                     boolean isAny = !tables.rows().isEmpty();
@@ -57,8 +57,8 @@ final class MySqlReleasedTriggers {
      * MySQL's catalog is an InnoDB table, so the question would give the application's transaction its snapshot too early.
      * It therefore goes over a second connection, unless none can be had.
      */
-    private Mono<Reply> ask(Link<?> link, boolean keepsSnapshot) {
-        Mono<Reply> onOwn = Mono.defer(() -> link.sendPatiently(MySqlTriggers.RELEASED));
+    private Mono<Reply> ask(MonitoredSession<?> link, boolean keepsSnapshot) {
+        Mono<Reply> onOwn = Mono.defer(() -> link.sendWithoutTimeout(MySqlTriggers.RELEASED));
         return keepsSnapshot
                 ? runner.askBeside(MySqlTriggers.RELEASED)
                         .timeout(LONGEST_DETOUR)

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import java.util.Collections;
@@ -33,7 +33,7 @@ final class MySqlSettings {
         this.errors = errors;
     }
 
-    Mono<OfSession> of(Link<?> link, String what) {
+    Mono<OfSession> of(MonitoredSession<?> link, String what) {
         Object session = link.session().identity();
         OfSession settings = known.get(session);
         return settings != null

@@ -181,17 +181,17 @@ final class MySqlStatements {
     /**
      * Returns the reason for which a text cannot be fenced, with the remedy, or null if it can be.
      *
-     * @param isAlone whether the session is in auto-commit
+     * @param isAutoCommitStatement whether the session is in auto-commit
      * @param hasLostCounts whether a step of the guard has followed the previous statement
      */
-    static @Nullable String obstacle(UserStatement statement, boolean isAlone, boolean hasLostCounts) {
+    static @Nullable String obstacle(UserStatement statement, boolean isAutoCommitStatement, boolean hasLostCounts) {
         boolean switches = statement.has(StatementKind.AUTO_COMMIT_ON) || statement.has(StatementKind.AUTO_COMMIT_OFF);
         if (statement.has(UNCHECKABLE) || (switches && statement.autoCommit() == null)) {
             return "the guard could not check a commit after LOCK TABLES, a FLUSH that locks, XA START, or a SET that"
                     + " computes autocommit; lock rows with SELECT ... FOR UPDATE, set autocommit by itself, or exempt"
                     + " this work with HeldLock.unfenced or R2dbcFencingGuard::unchecked";
         }
-        if (isAlone && statement.undoesLooseWork()) {
+        if (isAutoCommitStatement && statement.undoesLooseWork()) {
             return "the ROLLBACK would also undo the writes before it, which the guard keeps for its check; start the"
                     + " text with BEGIN, or send these statements one by one";
         }

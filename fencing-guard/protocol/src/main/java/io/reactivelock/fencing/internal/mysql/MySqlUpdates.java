@@ -4,7 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
@@ -28,7 +28,7 @@ final class MySqlUpdates {
     }
 
     /** Fails without a count, because an empty reply confirms nothing. */
-    static Mono<Long> count(Link<?> link, Sql statement) {
+    static Mono<Long> count(MonitoredSession<?> link, Sql statement) {
         return link.send(statement)
                 .flatMap(reply -> reply.count() < 0
                         ? Mono.error(new EOFException("the reply has no row count"))
@@ -55,7 +55,7 @@ final class MySqlUpdates {
             if (call == null || !values.isRepeatable()) {
                 return inTransaction;
             }
-            return runner.ofUser(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
+            return runner.translateUserError(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
                     .onErrorReturn(errors::needsTransaction, 0L)
                     .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
         });
@@ -69,7 +69,7 @@ final class MySqlUpdates {
                 call.what(),
                 write.parameters(),
                 false,
-                values -> runner.ofUser(
+                values -> runner.translateUserError(
                         call.what(),
                         link -> count(link, Sql.of(call, values.list()))
                                 .flatMap(written -> written > 0
@@ -87,7 +87,7 @@ final class MySqlUpdates {
                         .then(verify(transaction.link(), rows, true)));
     }
 
-    private Mono<Void> verify(Link<?> link, MySqlRowFence rows, boolean needsRows) {
+    private Mono<Void> verify(MonitoredSession<?> link, MySqlRowFence rows, boolean needsRows) {
         return link.row(rows.state())
                 .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
                 .doOnNext(state -> rows.verify(state.text(), needsRows))
@@ -98,7 +98,7 @@ final class MySqlUpdates {
      * The single statement only locks the fence, which another node would not see. A cluster therefore gets the answer
      * "no row", which makes the caller use a guarded transaction. (E16)
      */
-    private Mono<Long> unlessInCluster(Link<?> link, String what, Sql statement) {
+    private Mono<Long> unlessInCluster(MonitoredSession<?> link, String what, Sql statement) {
         return settings.of(link, what).flatMap(known -> known.isInCluster() ? Mono.just(0L) : count(link, statement));
     }
 }

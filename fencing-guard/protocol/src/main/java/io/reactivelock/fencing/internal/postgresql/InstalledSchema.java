@@ -2,7 +2,7 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.shared.internal.FailureReason;
@@ -126,7 +126,7 @@ final class InstalledSchema {
     }
 
     /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
-    Mono<String> locate(Link<?> link) {
+    Mono<String> locate(MonitoredSession<?> link) {
         return link.send(LOCATE)
                 .filter(reply -> !reply.rows().isEmpty())
                 .doOnNext(reply -> {
@@ -146,7 +146,7 @@ final class InstalledSchema {
      * Asks until a session has found the guard, because a missing routine would abort the transaction. A failed
      * transaction enters nothing.
      */
-    Mono<Void> learnVersion(Link<?> link) {
+    Mono<Void> learnVersion(MonitoredSession<?> link) {
         return hasAsked
                 ? Mono.empty()
                 : locate(link)
@@ -174,7 +174,7 @@ final class InstalledSchema {
     }
 
     /** Fails unless each trigger of the fences runs. */
-    Mono<Void> requireTriggers(Link<?> link, String what) {
+    Mono<Void> requireTriggers(MonitoredSession<?> link, String what) {
         return link.send(IDLE_TRIGGERS)
                 .map(Reply::texts)
                 .flatMap(idle -> idle.isEmpty()
@@ -188,7 +188,7 @@ final class InstalledSchema {
     }
 
     /** Warns about each gap that only some programs would meet, such as a missing right. */
-    Mono<Void> warnOfGaps(Link<?> link) {
+    Mono<Void> warnOfGaps(MonitoredSession<?> link) {
         return link.send(GAPS)
                 .map(Reply::texts)
                 .onErrorResume(

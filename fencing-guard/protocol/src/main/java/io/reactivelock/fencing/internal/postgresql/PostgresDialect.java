@@ -8,7 +8,7 @@ import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.Leases;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.liveness.SessionInspector;
@@ -73,7 +73,7 @@ public final class PostgresDialect implements Dialect {
     }
 
     /** Sends a text that starts with BEGIN. A driver's own method would hide the warning, or wait for the reply. */
-    private static Mono<Reply> begin(Link<?> link, String sql) {
+    private static Mono<Reply> begin(MonitoredSession<?> link, String sql) {
         return link.send(sql).flatMap(reply -> {
             for (Reply.Notice notice : reply.notices()) {
                 if (ALREADY_OPEN.equals(notice.state())) {
@@ -89,15 +89,18 @@ public final class PostgresDialect implements Dialect {
      * that an error of the call cannot hide its warning. In a foreign transaction the call runs too, but nothing
      * commits it, because that connection is closed.
      */
-    Mono<Reply> begin(Link<?> link, FenceCall call) {
+    Mono<Reply> begin(MonitoredSession<?> link, FenceCall call) {
         Sql sql = calls.of(link, call);
-        return Link.pipeline(begin(link, "BEGIN"), link.row(sql).materialize()).flatMap(end -> {
-            Throwable error = end.getThrowable();
-            if (error == null) {
-                return Mono.justOrEmpty(end.get());
-            }
-            return calls.givesUpAfter(sql, error) ? link.send("ROLLBACK").then(begin(link, call)) : Mono.error(error);
-        });
+        return MonitoredSession.pipeline(begin(link, "BEGIN"), link.row(sql).materialize())
+                .flatMap(end -> {
+                    Throwable error = end.getThrowable();
+                    if (error == null) {
+                        return Mono.justOrEmpty(end.get());
+                    }
+                    return calls.givesUpAfter(sql, error)
+                            ? link.send("ROLLBACK").then(begin(link, call))
+                            : Mono.error(error);
+                });
     }
 
     PreparedCalls calls() {
@@ -149,12 +152,12 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Throwable own(String what, Stage stage, Throwable error) {
+    public Throwable translateGuardError(String what, Stage stage, Throwable error) {
         return errors.own(what, stage, error);
     }
 
     @Override
-    public Throwable ofUser(String what, Stage stage, Throwable error) {
+    public Throwable translateUserError(String what, Stage stage, Throwable error) {
         return errors.ofUser(what, stage, error);
     }
 
@@ -169,7 +172,7 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public <T> Mono<T> inAutoCommit(Link<?> link, String what, Supplier<Mono<T>> call) {
+    public <T> Mono<T> inAutoCommit(MonitoredSession<?> link, String what, Supplier<Mono<T>> call) {
         return link.session().state() == SqlSession.State.OPEN ? Mono.error(link.foreignTransaction()) : call.get();
     }
 
@@ -178,7 +181,7 @@ public final class PostgresDialect implements Dialect {
      * undo it, but would show its rows before they are safe from a failover. (E10)
      */
     @Override
-    public Mono<Void> interrupt(Link<?> link, boolean isLast) {
+    public Mono<Void> interrupt(MonitoredSession<?> link, boolean isLast) {
         return link.isCommitting() ? Mono.empty() : link.session().interrupt();
     }
 
@@ -195,13 +198,13 @@ public final class PostgresDialect implements Dialect {
 
     /** The statements follow the question at once. Inside a foreign transaction, they end with its connection. */
     @Override
-    public <T> Mono<T> unlessInTransaction(Link<?> link, String what, Mono<T> statements) {
+    public <T> Mono<T> unlessInTransaction(MonitoredSession<?> link, String what, Mono<T> statements) {
         Mono<Reply> isClean = link.row(Sql.of("SELECT " + IS_NEW_TRANSACTION))
                 .onErrorMap(e -> "25P02".equals(pool.state(e)) ? link.foreignTransaction() : e)
                 .flatMap(reply -> reply.isTrue() ? Mono.just(reply) : Mono.error(link.foreignTransaction()))
                 // any other error reaches the statements too, or leaves their own outcome true
                 .onErrorComplete(e -> !(e instanceof ForeignTransactionException));
-        return Link.pipeline(isClean, statements);
+        return MonitoredSession.pipeline(isClean, statements);
     }
 
     @Override
@@ -217,7 +220,7 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Mono<Isolation> isolation(Link<?> link) {
+    public Mono<Isolation> isolation(MonitoredSession<?> link) {
         return link.row(Sql.of("SHOW default_transaction_isolation")).map(reply -> Isolation.parse(reply.text()));
     }
 
@@ -227,8 +230,8 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Mono<Boolean> keepsSnapshot(Link<?> link, @Nullable Boolean isRepeatableRead) {
-        return link.sendPatiently("SHOW transaction_isolation")
+    public Mono<Boolean> keepsSnapshot(MonitoredSession<?> link, @Nullable Boolean isRepeatableRead) {
+        return link.sendWithoutTimeout("SHOW transaction_isolation")
                 .map(reply -> Isolation.parse(reply.text()).compareTo(Isolation.REPEATABLE_READ) >= 0)
                 .onErrorComplete(error -> "25P02".equals(state(error)));
     }
@@ -250,12 +253,12 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Mono<String> locate(Link<?> link) {
+    public Mono<String> locate(MonitoredSession<?> link) {
         return schema.locate(link);
     }
 
     @Override
-    public Mono<Void> learnVersion(Link<?> link) {
+    public Mono<Void> learnVersion(MonitoredSession<?> link) {
         return schema.learnVersion(link);
     }
 
@@ -293,7 +296,7 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Mono<Void> rollBack(Link<?> link) {
+    public Mono<Void> rollBack(MonitoredSession<?> link) {
         return link.session().state() == SqlSession.State.AUTO_COMMIT
                 ? Mono.empty()
                 : link.send("ROLLBACK").then();
@@ -304,7 +307,7 @@ public final class PostgresDialect implements Dialect {
      * the work has made only its own transaction read-only, so the session is asked first. (E18)
      */
     @Override
-    public <T> Mono<T> failed(Link<?> link, Throwable error) {
+    public <T> Mono<T> failed(MonitoredSession<?> link, Throwable error) {
         if (!errors.isReadOnly(error)) {
             return GuardTransaction.fail(error);
         }

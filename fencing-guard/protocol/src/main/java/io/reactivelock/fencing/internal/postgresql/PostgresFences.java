@@ -3,13 +3,13 @@ package io.reactivelock.fencing.internal.postgresql;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.Entries;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
 import io.reactivelock.fencing.internal.Leases;
-import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.TransactionFence;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
@@ -136,7 +136,8 @@ final class PostgresFences implements Fences {
                                         .then())));
     }
 
-    private Mono<BulkAdvance> advance(Link<?> link, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
+    private Mono<BulkAdvance> advance(
+            MonitoredSession<?> link, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
         if (next.isDone() || link.isCancelled()) {
             return Mono.empty();
         }
@@ -201,12 +202,12 @@ final class PostgresFences implements Fences {
     }
 
     @Override
-    public Mono<Void> check(Link<?> callers, String resource, FencingToken token) {
+    public Mono<Void> check(MonitoredSession<?> callers, String resource, FencingToken token) {
         return check(callers, fence.check(resource, token), List.of(token));
     }
 
     @Override
-    public Mono<Void> check(Link<?> callers, Map<String, FencingToken> tokens) {
+    public Mono<Void> check(MonitoredSession<?> callers, Map<String, FencingToken> tokens) {
         return check(callers, fence.check(tokens), List.copyOf(tokens.values()));
     }
 
@@ -214,13 +215,13 @@ final class PostgresFences implements Fences {
      * Checks in a caller's transaction. In auto-commit, the fence's lock would end with the check and protect nothing.
      * If the driver does not know the state, a statement therefore goes ahead that fails outside a transaction. (E5)
      */
-    private Mono<Void> check(Link<?> callers, FenceCall call, List<FencingToken> tokens) {
+    private Mono<Void> check(MonitoredSession<?> callers, FenceCall call, List<FencingToken> tokens) {
         return Mono.deferContextual(context -> {
                     KeepAlive holder = KeepAlive.of(leases, context, tokens, runner.options());
                     Mono<Reply> check = ofFence(call, callers.send(holder.limited(call)));
                     Mono<Reply> inTransaction = switch (callers.session().state()) {
                         case OPEN -> check;
-                        case UNKNOWN -> Link.pipeline(callers.send(PostgresFence.stillOpen()), check);
+                        case UNKNOWN -> MonitoredSession.pipeline(callers.send(PostgresFence.stillOpen()), check);
                         case AUTO_COMMIT -> Mono.error(FenceErrors.autoCommit(call.what()));
                     };
                     return inTransaction.doOnSuccess(passed -> keepAlive(holder, callers));
@@ -244,8 +245,8 @@ final class PostgresFences implements Fences {
     public GuardTransaction.Form entering(
             GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
         return write.afterOpen(transaction -> {
-            Link<?> link = transaction.link();
-            Entries entries = entries(link, write.what(), others, new SessionNotes());
+            MonitoredSession<?> link = transaction.link();
+            TransactionFence entries = entries(link, write.what(), others, new SessionState());
             return dialect.learnVersion(link).then(link.limit(Mono.defer(entries::check)));
         });
     }
@@ -264,7 +265,8 @@ final class PostgresFences implements Fences {
         Function<GuardTransaction<?>, Mono<Reply>> apart = transaction -> {
             PostgresScript script = advancing(new PostgresScript().add("ROLLBACK"), Map.of(resource, token));
             Mono<Reply> advance = transaction.link().send(script.toSql(false));
-            return Link.pipeline(ofFence(enter, advance), begin(transaction, fence.check(resource, token), token));
+            return MonitoredSession.pipeline(
+                    ofFence(enter, advance), begin(transaction, fence.check(resource, token), token));
         };
         return dialect.form(
                 fence.write(resource, token),
@@ -285,13 +287,14 @@ final class PostgresFences implements Fences {
      * Sends keep-alives while the server reports a checked transaction. The idle timeout that ends the transaction of a
      * paused holder would otherwise end that of a live holder too, whose work waits for another service.
      */
-    private Disposable keepAlive(KeepAlive holder, Link<?> link) {
+    private Disposable keepAlive(KeepAlive holder, MonitoredSession<?> link) {
         return holder.start(firstLook, link.session(), HolderSilence.SIGN, Reply::isTrue);
     }
 
     @Override
-    public Entries entries(Link<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionNotes notes) {
-        return new PostgresEntries(callers, this, dialect, what, tokens, notes);
+    public TransactionFence entries(
+            MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes) {
+        return new PostgresTransactionFence(callers, this, dialect, what, tokens, notes);
     }
 
     @Override
@@ -315,7 +318,7 @@ final class PostgresFences implements Fences {
                 call.what(),
                 call.first(),
                 true,
-                values -> runner.ofUser(
+                values -> runner.translateUserError(
                         call.what(),
                         link -> PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
                                 .flatMap(reply -> {
@@ -354,7 +357,7 @@ final class PostgresFences implements Fences {
         return runner.committed(call.what(), link -> commit(link, call));
     }
 
-    private static Mono<Reply> commit(Link<?> link, FenceCall call) {
+    private static Mono<Reply> commit(MonitoredSession<?> link, FenceCall call) {
         return PostgresDialect.confirmed(call.what(), link.send(call));
     }
 

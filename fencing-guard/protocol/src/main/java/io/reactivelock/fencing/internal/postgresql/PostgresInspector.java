@@ -26,8 +26,8 @@ enum PostgresInspector implements SessionInspector {
                         + " AND CASE WHEN pg_backend_pid() = %2$d AND %1$d > 0"
                         + " THEN pid = %1$d AND backend_start < now() - interval '%3$d s'"
                         + " ELSE least(xact_start, query_start) < now() - interval '%3$d s' / 2 END); ROLLBACK",
-                silent.greetedId(),
-                other.connection().greetedId(),
+                silent.handshakeSessionId(),
+                other.connection().handshakeSessionId(),
                 silentSeconds);
         return other.send(text).map(Reply::isTrue);
     }

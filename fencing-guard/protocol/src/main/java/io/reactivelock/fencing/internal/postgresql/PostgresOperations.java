@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal.postgresql;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
@@ -53,14 +53,14 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         @Override
-        public Mono<Start> begin(Link<?> link) {
+        public Mono<Start> begin(MonitoredSession<?> link) {
             return started(link.row(once));
         }
 
         /** Sends the id behind BEGIN without a wait, which saves a round trip. {@link #IF_OPEN} makes that safe. */
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
-            return started(Link.pipeline(
+            return started(MonitoredSession.pipeline(
                     dialect.unfenced(what(), level).open().apply(transaction),
                     transaction.link().row(new Sql(once.sql() + IF_OPEN, once.parameters(), false))));
         }
@@ -72,9 +72,9 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         @Override
-        public Mono<?> store(Link<?> link, String result, int maxResult) {
+        public Mono<?> store(MonitoredSession<?> link, String result, int maxResult) {
             FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
-            return link.send(call).onErrorMap(e -> dialect.own(call.what(), Stage.OPEN, e));
+            return link.send(call).onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e));
         }
 
         /** The result can travel with the commit, because PostgreSQL commits nothing after a failed statement. */
@@ -88,7 +88,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         @Override
-        public Mono<String> lookUp(Link<?> link) {
+        public Mono<String> lookUp(MonitoredSession<?> link) {
             return link.send(new Sql(LOOK_UP, List.of(consumer, id), false))
                     .filter(reply -> !reply.rows().isEmpty())
                     .map(Reply::text);

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession.Binding;
@@ -28,16 +28,16 @@ final class PreparedCalls {
         this.pool = pool;
     }
 
-    Sql of(Link<?> link, FenceCall call) {
+    Sql of(MonitoredSession<?> link, FenceCall call) {
         boolean binds = keepsStatements && link.session().binding() != Binding.NONE;
         return new Sql(call.sql(), call.parameters(), false, !binds);
     }
 
-    Sql of(Link<?> link, PostgresScript script) {
+    Sql of(MonitoredSession<?> link, PostgresScript script) {
         return script.toSql(preparesScripts(link));
     }
 
-    boolean preparesScripts(Link<?> link) {
+    boolean preparesScripts(MonitoredSession<?> link) {
         return keepsStatements && !hasPooler && link.session().binding() == Binding.SCRIPT;
     }
 
@@ -45,8 +45,8 @@ final class PreparedCalls {
      * Notes the server's process for a session. A pooler greets with another id, and may lose prepared statements. Scripts
      * are not prepared there, because the script of a commit cannot be repeated after its failure.
      */
-    void noteProcess(Link<?> link, long process) {
-        long greeted = link.session().greetedId();
+    void noteProcess(MonitoredSession<?> link, long process) {
+        long greeted = link.session().handshakeSessionId();
         // A session that hides its id gives no sign of a pooler, but must not risk a prepared script either.
         if (greeted != process && (greeted != -1 || preparesScripts(link))) {
             hasPooler = true;

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,14 +14,14 @@ import reactor.core.publisher.Mono;
 final class SessionEntry {
     private static final String LEAVE = "SELECT fencing_guard_leave_session($1::pg_catalog.text)";
 
-    private final Link<?> link;
+    private final MonitoredSession<?> link;
 
     /** The resource, the token and the holder of each lease. */
     private final List<List<Object>> leases;
 
     private volatile boolean mayBeHeld;
 
-    SessionEntry(Link<?> link, List<List<Object>> leases) {
+    SessionEntry(MonitoredSession<?> link, List<List<Object>> leases) {
         this.link = link;
         this.leases = leases;
     }
@@ -42,7 +42,7 @@ final class SessionEntry {
         mayBeHeld = true;
         for (List<Object> lease : leases) {
             List<Object> values = new ArrayList<>(lease);
-            values.add((int) link.session().greetedId());
+            values.add((int) link.session().handshakeSessionId());
             begun.add(call, values);
         }
         return send.apply(begun.add("COMMIT"))

@@ -2,7 +2,7 @@
  * The guard's dialect for PostgreSQL. It sends the calls that {@code PostgresFence} builds. Read {@code PostgresDialect}
  * first. This package is not API: it changes without notice.
  *
- * <p>{@code PostgresFences} serves the guard's own transactions, which lock the fence's row. {@code PostgresEntries}
+ * <p>{@code PostgresFences} serves the guard's own transactions, which lock the fence's row. {@code PostgresTransactionFence}
  * serves those of an application, which take a shared advisory lock instead. The routines in {@code fencing_guard.sql}
  * compare the tokens.
  *

@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Handle implements InvocationHandler {
     protected final Object target;
-    protected final Gate gate;
+    protected final RequestBarrier gate;
 
-    protected Handle(Object target, Gate gate) {
+    protected Handle(Object target, RequestBarrier gate) {
         this.target = target;
         this.gate = gate;
     }

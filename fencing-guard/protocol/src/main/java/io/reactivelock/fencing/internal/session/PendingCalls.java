@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.session;
 
-import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -135,7 +135,7 @@ public final class PendingCalls {
                 || calls.stream().anyMatch(Call::holdsUp)) {
             return new Glance(false, ended, 0);
         }
-        long traffic = wire().map(Wire::traffic).orElse(0L);
+        long traffic = wire().map(DriverSocket::traffic).orElse(0L);
         return new Glance(
                 true, ended, traffic + calls.stream().mapToLong(Call::progress).sum());
     }
@@ -145,7 +145,7 @@ public final class PendingCalls {
         return connection;
     }
 
-    public Optional<Wire> wire() {
+    public Optional<DriverSocket> wire() {
         return connection == null ? Optional.empty() : connection.wire();
     }
 

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.session;
 
-import io.reactivelock.sql.internal.drivers.Wire;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
 import java.util.Optional;
 
 /** A connection below its pool and its wrappers. No method blocks, or waits for a running statement. */
@@ -10,16 +10,16 @@ public interface PhysicalConnection {
     Object identity();
 
     /** Returns the session id in the server's greeting, or -1 if the driver does not keep it. */
-    long greetedId();
+    long handshakeSessionId();
 
     /** Returns the socket, unless a wrapper or another version of the driver hides it. */
-    Optional<Wire> wire();
+    Optional<DriverSocket> wire();
 
     /** Makes the pending calls fail, for a connection whose socket is hidden. */
     void abort();
 
     /** Makes the pending calls fail at once. */
     default void cut() {
-        wire().ifPresentOrElse(Wire::reset, this::abort);
+        wire().ifPresentOrElse(DriverSocket::reset, this::abort);
     }
 }

@@ -26,8 +26,8 @@ public record Sql(String text, List<? extends @Nullable Object> values, boolean 
     }
 
     /** Returns a call that contains a user's statement, with the call's parameters between those of the user. */
-    public static Sql of(FenceCall call, List<? extends @Nullable Object> ofUser) {
-        List<@Nullable Object> values = new ArrayList<>(ofUser);
+    public static Sql of(FenceCall call, List<? extends @Nullable Object> translateUserError) {
+        List<@Nullable Object> values = new ArrayList<>(translateUserError);
         values.addAll(call.first(), call.parameters());
         return new Sql(call.sql(), values, true);
     }

@@ -71,7 +71,7 @@ public interface SqlSession<C> extends PhysicalConnection {
     }
 
     /** Returns the connection for a user's work. Each of its requests must pass the gate. */
-    C handle(Gate gate);
+    C handle(RequestBarrier gate);
 
     /** Sends the cancel request of the wire protocol, if there is one. It must hit no statement of a later borrower. */
     Mono<Void> interrupt();

@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.internal.session.PendingCalls;
 import io.reactivelock.fencing.internal.session.SqlSession;
-import io.reactivelock.sql.internal.Doubts;
+import io.reactivelock.sql.internal.IdleConnectionValidator;
+import io.reactivelock.sql.internal.drivers.DriverSocket;
 import io.reactivelock.sql.internal.drivers.LostPackets;
-import io.reactivelock.sql.internal.drivers.Wire;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -33,7 +33,7 @@ class DeadConnectionDetectorTest {
 
     private static final Duration LIMIT = Duration.ofMinutes(5);
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final Wire.Ports PORTS = new Wire.Ports(0xC350, 0x1538);
+    private static final DriverSocket.Ports PORTS = new DriverSocket.Ports(0xC350, 0x1538);
 
     private enum Server {
         WORKS,
@@ -54,7 +54,7 @@ class DeadConnectionDetectorTest {
     private int readings;
     private boolean hasKeepAlive;
 
-    private final Wire wire = scripted(Wire.class, (method, arguments) -> switch (method) {
+    private final DriverSocket wire = scripted(DriverSocket.class, (method, arguments) -> switch (method) {
         case "traffic" -> 0L;
         case "ports" -> Optional.of(PORTS);
         case "keepAlive" -> {
@@ -89,9 +89,9 @@ class DeadConnectionDetectorTest {
         };
         return new DeadConnectionDetector(
                 limit,
-                new ServerQuestions(pool, inspector),
+                new SessionActivityProbe(pool, inspector),
                 wires -> readSockets(),
-                new Doubts(borrowed -> Mono.fromRunnable(() -> events.add("others tested"))));
+                new IdleConnectionValidator(borrowed -> Mono.fromRunnable(() -> events.add("others tested"))));
     }
 
     private Mono<?> login() {

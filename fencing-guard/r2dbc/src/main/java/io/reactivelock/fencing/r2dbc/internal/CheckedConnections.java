@@ -8,7 +8,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.Leases;
 import io.reactivelock.fencing.internal.SqlGuard;
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.lang.ref.WeakReference;
@@ -73,7 +73,7 @@ public final class CheckedConnections {
             }
             // A factory below a pool must not check the same connection.
             return new ConnectionAcquisition(
-                    Mono.<Connection>fromDirect(request).contextWrite(Lender::exempt),
+                    Mono.<Connection>fromDirect(request).contextWrite(ConnectionTemplate::exempt),
                     chain.limit(Mono.never()),
                     connection -> Mono.just(
                             leased(connection) != null
@@ -122,7 +122,7 @@ public final class CheckedConnections {
     public Mono<Connection> follow(Connection borrowed, SortedMap<String, FencingToken> tokens) {
         return Mono.deferContextual(context -> {
             FencedLeases.Chain<Connection> chain = chain(tokens, context);
-            LeasedConnection leased = lease(borrowed, chain, context);
+            FencedR2dbcConnection leased = lease(borrowed, chain, context);
             return leased.follow(tokens)
                     .onErrorResume(e -> leased.close().then(Mono.error(e)))
                     .then(Mono.fromSupplier(() -> {
@@ -132,8 +132,9 @@ public final class CheckedConnections {
         });
     }
 
-    private LeasedConnection lease(Connection borrowed, FencedLeases.Chain<Connection> chain, ContextView context) {
-        return new LeasedConnection(borrowed, chain, scope.apply(context) == null ? null : firstLook);
+    private FencedR2dbcConnection lease(
+            Connection borrowed, FencedLeases.Chain<Connection> chain, ContextView context) {
+        return new FencedR2dbcConnection(borrowed, chain, scope.apply(context) == null ? null : firstLook);
     }
 
     private FencedLeases.Chain<Connection> chain(SortedMap<String, FencingToken> tokens, ContextView context) {
@@ -143,22 +144,22 @@ public final class CheckedConnections {
             guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), Leases.IN_CONTEXT);
             follower = guard;
         }
-        return new FencedLeases.Chain<>(guard, tokens, Context.of(context).delete(Lender.class));
+        return new FencedLeases.Chain<>(guard, tokens, Context.of(context).delete(ConnectionTemplate.class));
     }
 
     /** Tells whether the commits of a connection are checked against a token. */
     public static boolean checks(Connection connection, FencingToken token) {
-        LeasedConnection leased = leased(connection);
+        FencedR2dbcConnection leased = leased(connection);
         return leased != null && leased.has(token);
     }
 
     /** Runs the application's own check on a connection, and lets a leased one note it. */
     public static Mono<Void> check(Connection connection, Function<Connection, Mono<Void>> check) {
-        LeasedConnection leased = leased(Objects.requireNonNull(connection, "connection"));
+        FencedR2dbcConnection leased = leased(Objects.requireNonNull(connection, "connection"));
         return leased == null ? check.apply(connection) : leased.ownCheck(check);
     }
 
-    static @Nullable LeasedConnection leased(Connection connection) {
+    static @Nullable FencedR2dbcConnection leased(Connection connection) {
         if (Proxy.isProxyClass(connection.getClass())
                 && Proxy.getInvocationHandler(connection) instanceof LeasedHandle handle) {
             return handle.connection();

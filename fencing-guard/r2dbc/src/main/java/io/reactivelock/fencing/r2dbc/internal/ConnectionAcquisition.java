@@ -20,7 +20,7 @@ import reactor.util.context.Context;
  *
  * <p>r2dbc-pool takes a connection back when its request is cancelled, even after it has emitted that connection, and
  * without closing its handle. Spring relies on this when a call is cancelled during {@code BEGIN}. A
- * {@link LeasedConnection} could not notice it, so its own close must be the only way back to the pool.
+ * {@link FencedR2dbcConnection} could not notice it, so its own close must be the only way back to the pool.
  *
  * <pre>
  * the subscriber cancels                the connection
@@ -68,7 +68,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
         private final Disposable.Swap timer = Disposables.swap();
         private volatile Subscription source = Operators.emptySubscription();
         private volatile @Nullable Connection acquired;
-        private volatile @Nullable LeasedConnection fenced;
+        private volatile @Nullable FencedR2dbcConnection fenced;
         private volatile @Nullable Thread deliveringThread;
 
         Handover(CoreSubscriber<? super Connection> actual) {
@@ -144,7 +144,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
             if (state.getAndSet(State.ENDED) != State.DELIVERED || deliveringThread == Thread.currentThread()) {
                 return;
             }
-            LeasedConnection connection = fenced;
+            FencedR2dbcConnection connection = fenced;
             if (connection == null) {
                 source.cancel();
             } else {

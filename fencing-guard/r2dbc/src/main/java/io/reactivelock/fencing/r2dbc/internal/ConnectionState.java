@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 /**
- * What a {@link LeasedConnection} knows beyond the driver's own state. It has three parts, which change independently
+ * What a {@link FencedR2dbcConnection} knows beyond the driver's own state. It has three parts, which change independently
  * and only in a turn. Any thread may read them.
  *
  * <pre>
@@ -134,8 +134,8 @@ final class ConnectionState {
         }
     }
 
-    void onSendWithStepAfter(boolean isAlone) {
-        step = isAlone ? Step.HIDDEN_TRANSACTION : Step.OPEN_TRANSACTION;
+    void onSendWithStepAfter(boolean isAutoCommitStatement) {
+        step = isAutoCommitStatement ? Step.HIDDEN_TRANSACTION : Step.OPEN_TRANSACTION;
     }
 
     void onStepEnded(boolean isUnusable) {

@@ -41,8 +41,8 @@ final class DriverStatements {
         Statement statement = connection.createStatement(sendsTypes ? WITHOUT_CASTS.of(text) : text);
         int index = 0;
         for (Object value : sql.values()) {
-            if (value instanceof RecordedBinds.Bind ofUser) {
-                ofUser.accept(statement, index++);
+            if (value instanceof RecordedBinds.Bind translateUserError) {
+                translateUserError.accept(statement, index++);
             } else if (sendsTypes && value instanceof String) {
                 statement.bind(index++, Parameters.in(R2dbcType.CLOB, value)); // R2DBC's name for text
             } else {

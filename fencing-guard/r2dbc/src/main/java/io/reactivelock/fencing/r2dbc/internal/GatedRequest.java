@@ -2,8 +2,8 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.PendingCalls;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ final class GatedRequest extends Flux<Object> {
 
     @Override
     public void subscribe(CoreSubscriber<? super Object> actual) {
-        Gate.Request request;
+        RequestBarrier.Request request;
         try {
             request = handle.admit();
         } catch (FencingGuardException refusal) {
@@ -61,7 +61,7 @@ final class GatedRequest extends Flux<Object> {
     private final class Passage extends Operators.DeferredSubscription
             implements CoreSubscriber<Object>, PendingCalls.Call {
         private final CoreSubscriber<? super Object> actual;
-        private final Gate.Request request;
+        private final RequestBarrier.Request request;
         private final AtomicBoolean hasEnded = new AtomicBoolean();
         private final AtomicLong demand = new AtomicLong();
         private volatile boolean isDelivering;
@@ -69,7 +69,7 @@ final class GatedRequest extends Flux<Object> {
         private volatile boolean isAnswered;
         private volatile @Nullable Backlog backlog;
 
-        Passage(CoreSubscriber<? super Object> actual, Gate.Request request) {
+        Passage(CoreSubscriber<? super Object> actual, RequestBarrier.Request request) {
             this.actual = actual;
             this.request = request;
         }

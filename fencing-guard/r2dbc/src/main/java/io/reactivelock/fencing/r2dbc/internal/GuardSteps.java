@@ -4,8 +4,8 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.OptionalSteps;
-import io.reactivelock.fencing.internal.SessionNotes;
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
@@ -25,9 +25,9 @@ record GuardSteps(
         ApplicationTransaction<Connection> transaction,
         UserStatement statement,
         ContextView sender,
-        boolean isAlone,
+        boolean isAutoCommitStatement,
         ConnectionState state,
-        SessionNotes notes,
+        SessionState notes,
         Mono<Void> failIfLost,
         Function<Boolean, Mono<Void>> follow) {
 
@@ -36,9 +36,9 @@ record GuardSteps(
      *
      * @param body reads the whole reply, and reports the driver's errors to the gate instead of failing
      */
-    Mono<Boolean> around(Function<Gate, Mono<Void>> body, BooleanSupplier isCancelled) {
-        Gate gate = transaction.newGate(statement);
-        state.onSendWithStepAfter(isAlone);
+    Mono<Boolean> around(Function<RequestBarrier, Mono<Void>> body, BooleanSupplier isCancelled) {
+        RequestBarrier gate = transaction.newGate(statement);
+        state.onSendWithStepAfter(isAutoCommitStatement);
         Mono<Void> after = gate.close()
                 .then(Mono.defer(() -> isCancelled.getAsBoolean() ? unlessLost() : Mono.empty()))
                 .then(Mono.defer(() -> transaction.after(statement, gate.hasFailedRequest())))
@@ -60,9 +60,10 @@ record GuardSteps(
     }
 
     private Mono<Void> before() {
-        Mono<Void> admitted = transaction.admit(sender, statement, isAlone, null);
-        if (isAlone) {
-            Mono<Void> enter = Mono.defer(() -> transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty()));
+        Mono<Void> admitted = transaction.admit(sender, statement, isAutoCommitStatement, null);
+        if (isAutoCommitStatement) {
+            Mono<Void> enter =
+                    Mono.defer(() -> transaction.beforeAutoCommitStatement(statement, new TreeMap<>(), Mono.empty()));
             Mono<Void> located = OptionalSteps.then(admitted, transaction::locate);
             return orRollBack(located.then(enter));
         }
@@ -72,7 +73,7 @@ record GuardSteps(
 
     /** A lost lease cancels its work and is reported at once, so the guard must not commit behind that report. (B7) */
     private Mono<Void> unlessLost() {
-        return isAlone && !transaction.mayCommit(statement) ? orRollBack(failIfLost) : Mono.empty();
+        return isAutoCommitStatement && !transaction.mayCommit(statement) ? orRollBack(failIfLost) : Mono.empty();
     }
 
     private Mono<Void> orRollBack(Mono<Void> step) {

@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
-/** A connection, statement or batch of a {@link LeasedConnection}, which decides on each request when it is subscribed. */
+/** A connection, statement or batch of a {@link FencedR2dbcConnection}, which decides on each request when it is subscribed. */
 final class LeasedHandle extends Handle {
-    private final LeasedConnection connection;
+    private final FencedR2dbcConnection connection;
 
     /** The effects of all texts, unless the target is a statement. */
     private volatile UserStatement statement;
@@ -29,7 +29,10 @@ final class LeasedHandle extends Handle {
     private final List<String> texts;
 
     private LeasedHandle(
-            Object target, LeasedConnection connection, UserStatement statement, @Nullable RecordedStatement recorded) {
+            Object target,
+            FencedR2dbcConnection connection,
+            UserStatement statement,
+            @Nullable RecordedStatement recorded) {
         super(target, connection.gate());
         this.connection = connection;
         this.statement = statement;
@@ -37,12 +40,12 @@ final class LeasedHandle extends Handle {
         this.texts = target instanceof Batch ? new ArrayList<>() : List.of();
     }
 
-    static Connection of(LeasedConnection connection) {
+    static Connection of(FencedR2dbcConnection connection) {
         return (Connection)
                 new LeasedHandle(connection.real(), connection, UserStatement.NONE, null).proxy(R2dbcHandle.INTERFACES);
     }
 
-    LeasedConnection connection() {
+    FencedR2dbcConnection connection() {
         return connection;
     }
 

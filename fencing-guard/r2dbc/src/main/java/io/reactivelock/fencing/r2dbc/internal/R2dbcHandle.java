@@ -5,9 +5,9 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.Wrapped;
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.Handle;
 import io.reactivelock.fencing.internal.session.HandleType;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
@@ -36,7 +36,7 @@ final class R2dbcHandle extends Handle {
     private final SqlSession<?> session;
 
     /** The execution that has emitted this result. */
-    private final Gate.@Nullable Request execution;
+    private final RequestBarrier.@Nullable Request execution;
 
     /** Whether this statement has several sets of parameters. */
     private volatile boolean isSeries;
@@ -59,14 +59,18 @@ final class R2dbcHandle extends Handle {
     }
 
     private R2dbcHandle(
-            Object target, Gate gate, SqlSession<?> session, Gate.@Nullable Request execution, Origin origin) {
+            Object target,
+            RequestBarrier gate,
+            SqlSession<?> session,
+            RequestBarrier.@Nullable Request execution,
+            Origin origin) {
         super(target, gate);
         this.session = session;
         this.execution = execution;
         this.origin = origin;
     }
 
-    static Connection of(R2dbcSession session, Gate gate) {
+    static Connection of(R2dbcSession session, RequestBarrier gate) {
         return (Connection) new R2dbcHandle(session.connection(), gate, session, null, Origin.WORK).proxy(INTERFACES);
     }
 
@@ -110,25 +114,30 @@ final class R2dbcHandle extends Handle {
                 || !(session instanceof R2dbcSession own && own.pool().isMySql())) {
             return reader;
         }
-        Function<Result.Segment, ?> ofUser = (Function<Result.Segment, ?>) reader;
+        Function<Result.Segment, ?> translateUserError = (Function<Result.Segment, ?>) reader;
         return (Function<Result.Segment, Object>) segment -> {
             if (segment instanceof Result.Message message) {
                 gate.failed(message.exception()).onErrorComplete().subscribe();
             }
-            return ofUser.apply(segment);
+            return translateUserError.apply(segment);
         };
     }
 
     /** Returns a request of a driver's object that passes the gate of an application's transaction. */
     static Flux<Object> gated(
-            Object owner, Publisher<?> request, Gate gate, SqlSession<?> session, Origin origin, boolean isSeries) {
+            Object owner,
+            Publisher<?> request,
+            RequestBarrier gate,
+            SqlSession<?> session,
+            Origin origin,
+            boolean isSeries) {
         R2dbcHandle handle = new R2dbcHandle(owner, gate, session, null, origin);
         handle.isSeries = isSeries;
         return new GatedRequest(request, handle);
     }
 
     /** A pool's wrapper throws after its return, but a late statement must reach the gate and its warning. */
-    static Connection receiver(Connection lent, Method method, Gate gate) {
+    static Connection receiver(Connection lent, Method method, RequestBarrier gate) {
         return gate.isRevoked() && method.getDeclaringClass() == Connection.class ? PooledConnections.bare(lent) : lent;
     }
 
@@ -150,7 +159,7 @@ final class R2dbcHandle extends Handle {
     }
 
     /** Admits a request, or returns null for the late reader of a result, who needs no admission. */
-    Gate.@Nullable Request admit() {
+    RequestBarrier.@Nullable Request admit() {
         return origin == Origin.APPLICATION && target instanceof Result ? gate.admitIfOpen() : gate.admit(execution);
     }
 
@@ -160,7 +169,7 @@ final class R2dbcHandle extends Handle {
     }
 
     /** Returns the stand-in for a result that this statement has emitted. */
-    Object result(Object value, Gate.Request emittedBy) {
+    Object result(Object value, RequestBarrier.Request emittedBy) {
         R2dbcHandle result = new R2dbcHandle(value, gate, session, emittedBy, origin);
         result.isResultOfSeries = origin == Origin.APPLICATION_WHEN_READ && sendsOnlyWhenRead();
         return result.proxy(INTERFACES);
@@ -195,7 +204,7 @@ final class R2dbcHandle extends Handle {
      * Cancels a request and ends it. r2dbc-mariadb sends each set of parameters from its own thread, possibly during the
      * cancel. A further reply comes from the same thread, and so proves that it has stopped.
      */
-    void cancel(Gate.Request request, Runnable ofDriver) {
+    void cancel(RequestBarrier.Request request, Runnable ofDriver) {
         if (sendsOnlyWhenRead()) {
             request.end();
             return;

@@ -21,7 +21,7 @@ import reactor.core.Exceptions;
  * auto-commit, each binding needs its own checked commit, and no driver pauses between two of them.
  */
 final class RecordedStatement {
-    private final LeasedConnection connection;
+    private final FencedR2dbcConnection connection;
     private final String sql;
     private final UserStatement effects;
 
@@ -50,7 +50,7 @@ final class RecordedStatement {
 
     private record Binding(Call binds, @Nullable Statement statement) {}
 
-    RecordedStatement(LeasedConnection connection, String sql) {
+    RecordedStatement(FencedR2dbcConnection connection, String sql) {
         this.connection = connection;
         this.sql = sql;
         this.effects = connection.read(UserStatement.NONE, sql);

@@ -4,8 +4,8 @@ import io.netty.util.ReferenceCountUtil;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
-import io.reactivelock.fencing.internal.session.Gate;
 import io.reactivelock.fencing.internal.session.Handle;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.r2dbc.internal.HeldResult.Held;
 import java.lang.ref.Reference;
 import java.lang.reflect.Method;
@@ -31,7 +31,7 @@ final class ReplayedResult extends Handle {
     private final @Nullable Predicate<Result.Segment> filter;
     private final Runnable stopTracking;
 
-    private ReplayedResult(Object ofDriver, Gate gate, HeldResult result, Driver driver) {
+    private ReplayedResult(Object ofDriver, RequestBarrier gate, HeldResult result, Driver driver) {
         super(ofDriver, gate);
         this.result = result;
         this.driver = driver;
@@ -49,7 +49,7 @@ final class ReplayedResult extends Handle {
         this.stopTracking = earlier.stopTracking;
     }
 
-    static Object of(Result ofDriver, Gate gate, HeldResult result, Driver driver) {
+    static Object of(Result ofDriver, RequestBarrier gate, HeldResult result, Driver driver) {
         return new ReplayedResult(ofDriver, gate, result, driver).proxy(R2dbcHandle.INTERFACES);
     }
 

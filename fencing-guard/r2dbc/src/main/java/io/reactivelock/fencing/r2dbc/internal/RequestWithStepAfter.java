@@ -5,7 +5,7 @@ import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.r2dbc.internal.HeldResult.Held;
@@ -65,13 +65,13 @@ final class RequestWithStepAfter {
     /** A result that still holds segments, or may get some. */
     private final class Slot {
         private final Result ofDriver;
-        private final Gate gate;
+        private final RequestBarrier gate;
         private final HeldResult result = new HeldResult();
         private final List<Held> errors = new ArrayList<>(0);
         private @Nullable Held latest;
         private boolean isEmitted;
 
-        Slot(Result ofDriver, Gate gate) {
+        Slot(Result ofDriver, RequestBarrier gate) {
             this.ofDriver = ofDriver;
             this.gate = gate;
         }
@@ -125,15 +125,16 @@ final class RequestWithStepAfter {
     /**
      * Returns the results or values of a request that has its turn.
      *
-     * @param isAlone whether the connection is in auto-commit
+     * @param isAutoCommitStatement whether the connection is in auto-commit
      */
     static Flux<Object> run(
             R2dbcSession session,
-            RequestInTurn turn,
+            QueuedRequest turn,
             Supplier<GuardSteps> steps,
             UserRequest request,
-            boolean isAlone) {
-        Supplier<UserRequest> again = isAlone && !request.statement().mayChangeTransaction() ? request.again() : null;
+            boolean isAutoCommitStatement) {
+        Supplier<UserRequest> again =
+                isAutoCommitStatement && !request.statement().mayChangeTransaction() ? request.again() : null;
         return Flux.create(sink -> new RequestWithStepAfter(session, steps, request, sink, turn.keep())
                         .start(request.publisher(), again))
                 .doOnDiscard(Result.class, ReplayedResult::discard);
@@ -173,7 +174,7 @@ final class RequestWithStepAfter {
                 && slots.stream().noneMatch(slot -> slot.result.hasRows());
     }
 
-    private Mono<Void> readAll(Publisher<?> ofDriver, Gate gate) {
+    private Mono<Void> readAll(Publisher<?> ofDriver, RequestBarrier gate) {
         Flux<?> reply = Flux.from(ofDriver)
                 .onErrorResume(e -> gate.failed(e)
                         .doOnNext(explained -> failure = explained)
@@ -185,7 +186,7 @@ final class RequestWithStepAfter {
     }
 
     /** Reads with {@code filter}, because that shows the driver's own segments even through a proxy. */
-    private Mono<Void> read(Result ofDriver, Gate gate) {
+    private Mono<Void> read(Result ofDriver, RequestBarrier gate) {
         Slot slot = new Slot(ofDriver, gate);
         slots.add(slot);
         if (hasSyntheticKey()) {

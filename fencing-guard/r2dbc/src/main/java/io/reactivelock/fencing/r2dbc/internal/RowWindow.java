@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
-import io.reactivelock.sql.internal.drivers.NettyWire;
+import io.reactivelock.sql.internal.drivers.NettySocket;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ final class RowWindow {
 
     private final R2dbcSession session;
     private volatile Mode mode = Mode.NARROW;
-    private @Nullable NettyWire wire;
+    private @Nullable NettySocket wire;
     private long rows;
     private long bytesAtMark;
     private int buffered;
@@ -56,7 +56,7 @@ final class RowWindow {
     /** Returns the size of the current group of rows. It skips the first row, so a single row costs nothing. */
     private long measure() {
         long index = rows++;
-        if (index == 1 && session.wire().orElse(null) instanceof NettyWire socket) {
+        if (index == 1 && session.wire().orElse(null) instanceof NettySocket socket) {
             wire = socket;
         }
         long received = wire == null ? 0 : wire.receivedBytes();

@@ -24,19 +24,19 @@ final class Series {
     private static final Object STOP = new Object();
 
     private final Driver driver;
-    private final BiFunction<UserRequest, TurnQueue, Flux<Object>> send;
-    private final TurnQueue ofConnection;
+    private final BiFunction<UserRequest, RequestQueue, Flux<Object>> send;
+    private final RequestQueue ofConnection;
 
     /** The order of the parts that run in the turn of the series itself. */
-    private final TurnQueue own = new TurnQueue();
+    private final RequestQueue own = new RequestQueue();
 
     private final Runnable passTurn;
     private volatile @Nullable HeldResult latest;
 
     private Series(
             Driver driver,
-            BiFunction<UserRequest, TurnQueue, Flux<Object>> send,
-            TurnQueue ofConnection,
+            BiFunction<UserRequest, RequestQueue, Flux<Object>> send,
+            RequestQueue ofConnection,
             Runnable passTurn) {
         this.driver = driver;
         this.send = send;
@@ -52,9 +52,9 @@ final class Series {
     static Flux<Object> run(
             List<Supplier<UserRequest>> parts,
             Driver driver,
-            RequestInTurn turn,
-            TurnQueue ofConnection,
-            BiFunction<UserRequest, TurnQueue, Flux<Object>> send) {
+            QueuedRequest turn,
+            RequestQueue ofConnection,
+            BiFunction<UserRequest, RequestQueue, Flux<Object>> send) {
         return Flux.defer(() -> new Series(driver, send, ofConnection, turn.keep()).all(parts))
                 .onBackpressureBuffer()
                 .doOnDiscard(Result.class, ReplayedResult::discard);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
- * A driver's publisher that an application has asked for on a {@link LeasedConnection}.
+ * A driver's publisher that an application has asked for on a {@link FencedR2dbcConnection}.
  *
  * @param owner the statement, batch or connection that has returned the publisher
  * @param isBound whether the statement has parameters

@@ -4,7 +4,7 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
@@ -105,7 +105,7 @@ final class LockSlots implements Tools.Names {
                         .onErrorMap(e -> MySqlFailure.number(e) == NO_SUCH_TABLE, this::incomplete));
     }
 
-    private Mono<Boolean> await(Link<?> link, Mode mode) {
+    private Mono<Boolean> await(MonitoredSession<?> link, Mode mode) {
         Duration lockTimeout = runner.options().lockTimeout();
         if (mode.isOwn()) {
             return mode == Mode.WAIT_IN_LIMITED ? turn(link) : MySqlWaits.pipelined(link, lockTimeout, turn(link));
@@ -114,7 +114,7 @@ final class LockSlots implements Tools.Names {
                 .flatMap(turns -> requireCurrent(link, turns).then(turn(link)));
     }
 
-    private Mono<Boolean> attempt(Link<?> link, Mode mode) {
+    private Mono<Boolean> attempt(MonitoredSession<?> link, Mode mode) {
         return read(link, " FOR UPDATE SKIP LOCKED").flatMap(turns -> {
             if (turns.size() < slots.size()) {
                 return link.send(FILLED)
@@ -125,7 +125,7 @@ final class LockSlots implements Tools.Names {
     }
 
     /** Compares the locked rows with the snapshot. Without earlier reads, the snapshot begins here, after the wait. */
-    private Mono<Void> requireCurrent(Link<?> link, List<String> turns) {
+    private Mono<Void> requireCurrent(MonitoredSession<?> link, List<String> turns) {
         return read(link, "")
                 .filter(snapshot -> !snapshot.equals(turns))
                 .flatMap(snapshot -> Mono.error(new FencingGuardException(
@@ -135,13 +135,13 @@ final class LockSlots implements Tools.Names {
                         null)));
     }
 
-    private Mono<List<String>> read(Link<?> link, String locking) {
+    private Mono<List<String>> read(MonitoredSession<?> link, String locking) {
         return chunks().concatMap(chunk -> link.send(READ.formatted(chunk) + locking))
                 .concatMapIterable(Reply::texts)
                 .collectList();
     }
 
-    private Mono<Boolean> turn(Link<?> link) {
+    private Mono<Boolean> turn(MonitoredSession<?> link) {
         return chunks().concatMap(chunk -> link.send(TURN.formatted(chunk)).map(Reply::count))
                 .reduce(0L, Long::sum)
                 .flatMap(rows -> rows == slots.size() ? Mono.just(true) : Mono.error(incomplete(null)));

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import java.util.Collection;
@@ -31,7 +31,7 @@ record PostgresTools(CallRunner<Connection> runner) implements Tools {
     @Override
     public <T> Mono<T> lockRows(Connection connection, String what, Mono<T> select) {
         return Mono.defer(() -> {
-                    Link<?> link = runner.join(connection, what);
+                    MonitoredSession<?> link = runner.join(connection, what);
                     // the statements are pipelined; an error of one cancels the others
                     return Mono.zip(
                             link.send(LIMIT.formatted(lockTimeoutMillis())), link.limit(select), link.send(GIVE_BACK));

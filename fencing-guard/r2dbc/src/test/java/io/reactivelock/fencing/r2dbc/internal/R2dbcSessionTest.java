@@ -26,7 +26,7 @@ class R2dbcSessionTest {
                             "the process",
                             link -> link.send("SELECT pg_backend_pid()::text")
                                     .map(reply -> Long.parseLong(reply.text())
-                                            == link.session().greetedId()));
+                                            == link.session().handshakeSessionId()));
 
             assertThat(isGreetedProcess.block(PATIENCE)).isTrue();
         } finally {
@@ -39,6 +39,6 @@ class R2dbcSessionTest {
         Connection hidden = (Connection) Proxy.newProxyInstance(
                 Connection.class.getClassLoader(), new Class<?>[] {Connection.class}, (self, method, values) -> null);
 
-        assertThat(PostgresDrivers.greetedId(hidden)).isEqualTo(-1);
+        assertThat(PostgresDrivers.handshakeSessionId(hidden)).isEqualTo(-1);
     }
 }

@@ -8,10 +8,10 @@ import reactor.core.publisher.Mono;
 /** A connection of a JDBC driver, with the operations that the backends otherwise take from an R2DBC driver. */
 public interface BridgedConnection extends Connection {
     /** Returns the session id in the server's greeting, or -1. */
-    long greetedId();
+    long handshakeSessionId();
 
     /** Returns the socket, if the driver shows it. */
-    Optional<Wire> wire();
+    Optional<DriverSocket> wire();
 
     /** Makes {@link #close()} evict the session from its pool. Otherwise it returns there with its own settings. */
     void markUnusable();

@@ -49,7 +49,7 @@ final class ConnectorJInternals implements JdbcDriver {
     }
 
     @Override
-    public @Nullable Number greetedId(Connection own) throws ReflectiveOperationException {
+    public @Nullable Number handshakeSessionId(Connection own) throws ReflectiveOperationException {
         return (Number) ID.of(real(own));
     }
 

@@ -21,7 +21,7 @@ interface JdbcDriver {
 
     /** Returns the session id in the server's greeting. It does not wait for a running statement. */
     @Nullable
-    Number greetedId(Connection own) throws ReflectiveOperationException;
+    Number handshakeSessionId(Connection own) throws ReflectiveOperationException;
 
     /** Tells whether the driver never replaces the session behind this connection. */
     boolean keepsSession(Connection own) throws ReflectiveOperationException;

@@ -40,9 +40,9 @@ public final class JdbcDrivers {
     }
 
     /** Returns the session id in the server's greeting, or -1. It does not wait for a running statement. */
-    public static long greetedId(Connection own) {
+    public static long handshakeSessionId(Connection own) {
         return DriverParts.SESSION_ID
-                .reach(own, () -> of(own).greetedId(own))
+                .reach(own, () -> of(own).handshakeSessionId(own))
                 .map(Number::longValue)
                 .orElse(-1L);
     }

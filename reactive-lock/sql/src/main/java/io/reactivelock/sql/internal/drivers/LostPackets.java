@@ -26,19 +26,19 @@ public final class LostPackets {
     private static final String ESTABLISHED = "01";
 
     /** Sockets with different addresses can have the same ports, and then the healthiest one counts. */
-    private final Map<Wire.Ports, Integer> unanswered = new HashMap<>();
+    private final Map<DriverSocket.Ports, Integer> unanswered = new HashMap<>();
 
     private LostPackets() {}
 
     /** Reads the system's table for each subscription, on a thread that may block. */
-    public static Mono<LostPackets> read(Collection<Wire> wires) {
-        Set<Wire.Ports> ports =
+    public static Mono<LostPackets> read(Collection<DriverSocket> wires) {
+        Set<DriverSocket.Ports> ports =
                 wires.stream().flatMap(wire -> wire.ports().stream()).collect(Collectors.toSet());
         return Mono.fromCallable(() -> readNow(ports)).subscribeOn(Schedulers.boundedElastic());
     }
 
     /** Returns null if a cancel interrupts the reading. An error would then reach Reactor's hook for dropped errors. */
-    static @Nullable LostPackets readNow(Set<Wire.Ports> ports) {
+    static @Nullable LostPackets readNow(Set<DriverSocket.Ports> ports) {
         try {
             return of(ports, TABLES.stream().filter(Files::isReadable).flatMap(LostPackets::rows));
         } catch (UncheckedIOException e) {
@@ -59,12 +59,12 @@ public final class LostPackets {
     }
 
     /** Finds some sockets in rows of {@code /proc/net/tcp}. The seventh column counts repeats, and the ninth probes. */
-    public static LostPackets of(Set<Wire.Ports> wanted, Stream<String> rows) {
+    public static LostPackets of(Set<DriverSocket.Ports> wanted, Stream<String> rows) {
         LostPackets found = new LostPackets();
         rows.map(row -> row.trim().split(" +", 10))
                 .filter(columns -> columns.length > 8 && columns[3].equals(ESTABLISHED))
                 .forEach(columns -> {
-                    Wire.Ports ports = new Wire.Ports(port(columns[1]), port(columns[2]));
+                    DriverSocket.Ports ports = new DriverSocket.Ports(port(columns[1]), port(columns[2]));
                     if (wanted.contains(ports)) {
                         int packets = Math.max(Integer.parseInt(columns[6], 16), Integer.parseInt(columns[8]));
                         found.unanswered.merge(ports, packets, Math::min);
@@ -78,7 +78,7 @@ public final class LostPackets {
     }
 
     /** Returns the number of repeats or probes in a row that the peer of a socket has not answered. */
-    public int unanswered(Wire wire) {
+    public int unanswered(DriverSocket wire) {
         return wire.ports().map(ports -> unanswered.getOrDefault(ports, 0)).orElse(0);
     }
 }

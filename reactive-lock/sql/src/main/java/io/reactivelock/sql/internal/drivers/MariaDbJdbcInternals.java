@@ -45,7 +45,7 @@ final class MariaDbJdbcInternals implements JdbcDriver {
     }
 
     @Override
-    public @Nullable Number greetedId(Connection own) throws ReflectiveOperationException {
+    public @Nullable Number handshakeSessionId(Connection own) throws ReflectiveOperationException {
         return (Number) THREAD_ID.of(own);
     }
 

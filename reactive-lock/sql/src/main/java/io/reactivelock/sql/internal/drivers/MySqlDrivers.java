@@ -74,17 +74,17 @@ public final class MySqlDrivers {
     }
 
     /** Returns the session id in the server's greeting, or -1. A proxy that understands SQL sends an id of its own. */
-    public static long greetedId(Connection connection) {
+    public static long handshakeSessionId(Connection connection) {
         Connection bare = PooledConnections.bare(connection);
         if (bare instanceof BridgedConnection bridged) {
-            return bridged.greetedId();
+            return bridged.handshakeSessionId();
         }
         return DriverParts.SESSION_ID
                 .reach(
                         bare,
                         () -> isOfR2dbcMySql(bare)
-                                ? R2dbcMySqlInternals.greetedId(bare)
-                                : R2dbcMariaDbInternals.greetedId(bare))
+                                ? R2dbcMySqlInternals.handshakeSessionId(bare)
+                                : R2dbcMariaDbInternals.handshakeSessionId(bare))
                 .map(id -> Integer.toUnsignedLong(id.intValue()))
                 .orElse(-1L);
     }

@@ -35,7 +35,7 @@ final class PgJdbcInternals implements JdbcDriver {
     }
 
     @Override
-    public @Nullable Number greetedId(Connection own) throws ReflectiveOperationException {
+    public @Nullable Number handshakeSessionId(Connection own) throws ReflectiveOperationException {
         return (Number) PROCESS_ID.of(own);
     }
 

@@ -53,14 +53,14 @@ public final class PooledConnections {
     }
 
     /** Returns the socket of a connection, or warns once if a wrapper or another version hides it. */
-    public static Optional<Wire> wire(Connection connection) {
+    public static Optional<DriverSocket> wire(Connection connection) {
         Connection bare = bare(connection);
         return bare instanceof BridgedConnection bridged ? bridged.wire() : R2dbcDrivers.wire(bare);
     }
 
     /** Drops the requests that a silent connection has not delivered, or warns if its socket is hidden. (A14) */
     public static void reset(Connection connection) {
-        wire(connection).ifPresent(Wire::reset);
+        wire(connection).ifPresent(DriverSocket::reset);
     }
 
     /** Interrupts a statement on PostgreSQL. If a wrapper hides the driver, the statement ends by itself. */
@@ -69,7 +69,7 @@ public final class PooledConnections {
     }
 
     /** Returns a connection to its pool, or {@linkplain #discard discards} it, and then runs the callback. */
-    public static void giveBack(
+    public static void release(
             Connection connection, boolean isUnusable, ReplyTimeouts timeouts, Context context, Runnable then) {
         if (isUnusable) {
             discard(connection, timeouts).subscribe(null, null, then, context);

@@ -36,13 +36,13 @@ public final class PostgresDrivers {
      * Returns the process id in the server's greeting, or -1 if a wrapper or another version hides it. A pooler sends an
      * id of its own.
      */
-    public static long greetedId(Connection connection) {
+    public static long handshakeSessionId(Connection connection) {
         Connection bare = PooledConnections.bare(connection);
         if (bare instanceof BridgedConnection bridged) {
-            return bridged.greetedId();
+            return bridged.handshakeSessionId();
         }
         return DriverParts.SESSION_ID
-                .reach(bare, () -> R2dbcPostgresInternals.greetedId(bare))
+                .reach(bare, () -> R2dbcPostgresInternals.handshakeSessionId(bare))
                 .map(Number::longValue)
                 .orElse(-1L);
     }

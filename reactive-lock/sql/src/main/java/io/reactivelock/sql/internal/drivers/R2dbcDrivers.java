@@ -44,8 +44,8 @@ public final class R2dbcDrivers {
                 .orElse(false);
     }
 
-    static Optional<Wire> wire(Connection bare) {
-        return DriverParts.SOCKET.reach(bare, () -> NettyWire.ofReactor(of(bare).transport(bare)));
+    static Optional<DriverSocket> wire(Connection bare) {
+        return DriverParts.SOCKET.reach(bare, () -> NettySocket.ofReactor(of(bare).transport(bare)));
     }
 
     private static R2dbcDriver of(Connection bare) throws ClassNotFoundException {

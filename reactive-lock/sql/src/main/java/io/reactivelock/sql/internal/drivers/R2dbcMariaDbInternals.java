@@ -57,7 +57,7 @@ final class R2dbcMariaDbInternals implements R2dbcDriver {
         return client != null && OF_SEVERAL_HOSTS.isInstance(client);
     }
 
-    static @Nullable Number greetedId(Connection bare) throws ReflectiveOperationException {
+    static @Nullable Number handshakeSessionId(Connection bare) throws ReflectiveOperationException {
         return (Number) THREAD_ID.of(bare);
     }
 

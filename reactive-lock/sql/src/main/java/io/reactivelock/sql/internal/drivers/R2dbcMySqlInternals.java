@@ -41,7 +41,7 @@ final class R2dbcMySqlInternals implements R2dbcDriver {
         return TRANSPORT.of(CLIENT.of(bare));
     }
 
-    static @Nullable Number greetedId(Connection bare) throws ReflectiveOperationException {
+    static @Nullable Number handshakeSessionId(Connection bare) throws ReflectiveOperationException {
         return (Number) ID.of(CONTEXT.of(CLIENT.of(bare)));
     }
 

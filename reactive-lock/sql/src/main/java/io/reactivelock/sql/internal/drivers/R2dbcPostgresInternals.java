@@ -30,7 +30,7 @@ final class R2dbcPostgresInternals implements R2dbcDriver {
         return TRANSPORT.of(CLIENT.of(bare));
     }
 
-    static @Nullable Number greetedId(Connection bare) throws ReflectiveOperationException {
+    static @Nullable Number handshakeSessionId(Connection bare) throws ReflectiveOperationException {
         Optional<?> id = (Optional<?>) PROCESS_ID.of(CLIENT.of(bare));
         return id == null ? null : (Number) id.orElse(null);
     }

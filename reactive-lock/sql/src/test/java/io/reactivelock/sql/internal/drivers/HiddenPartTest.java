@@ -65,14 +65,15 @@ class HiddenPartTest {
                 () -> PooledConnections.cancelRequest(connection()).block(PATIENCE));
         assertWarnsOnce(
                 "hides the id of its session",
-                () -> assertThat(MySqlDrivers.greetedId(connection())).isNegative());
+                () -> assertThat(MySqlDrivers.handshakeSessionId(connection())).isNegative());
     }
 
     @Test
     void warnsOfAHiddenProcessIdAndOfHiddenReconnects() {
         assertWarnsOnce(
                 "hides the id of its session",
-                () -> assertThat(PostgresDrivers.greetedId(connection())).isNegative());
+                () -> assertThat(PostgresDrivers.handshakeSessionId(connection()))
+                        .isNegative());
         assertWarnsOnce(
                 "hides whether it reconnects",
                 () -> assertThat(R2dbcDrivers.keepsSession(connection())).isFalse());
@@ -83,10 +84,10 @@ class HiddenPartTest {
         java.sql.Connection hiding = jdbc("MySQL Connector/J", "jdbc:mysql://host/shop");
 
         assertWarnsOnce(
-                "hides its socket", () -> assertThat(JdbcWire.of(hiding)).isEmpty());
+                "hides its socket", () -> assertThat(JdbcSocket.of(hiding)).isEmpty());
         assertWarnsOnce(
                 "hides the id of its session",
-                () -> assertThat(JdbcDrivers.greetedId(hiding)).isNegative());
+                () -> assertThat(JdbcDrivers.handshakeSessionId(hiding)).isNegative());
         assertWarnsOnce(
                 "hides whether it reconnects",
                 () -> assertThat(JdbcDrivers.keepsSession(hiding)).isFalse());

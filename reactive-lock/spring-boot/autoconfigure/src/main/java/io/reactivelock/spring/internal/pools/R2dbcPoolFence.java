@@ -7,7 +7,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
@@ -60,7 +60,7 @@ final class R2dbcPoolFence extends PoolFence {
         return Mono.deferContextual(context -> {
             SortedMap<String, FencingToken> tokens = CheckedConnections.fencedTokens(context);
             if (tokens.isEmpty()) {
-                if (Lender.isExempt(context)) { // a guard checks the token of its own write
+                if (ConnectionTemplate.isExempt(context)) { // a guard checks the token of its own write
                     pools.methods()
                             .noteUse(() -> Lease.current(context).map(Lease::token).stream()
                                     .toList());
@@ -76,7 +76,7 @@ final class R2dbcPoolFence extends PoolFence {
     private Mono<Connection> lendToHolder(
             Publisher<? extends Connection> request, SortedMap<String, FencingToken> tokens) {
         if (access().state() == PoolState.EXCLUDED) {
-            return Mono.<Connection>fromDirect(request).contextWrite(Lender::exempt);
+            return Mono.<Connection>fromDirect(request).contextWrite(ConnectionTemplate::exempt);
         }
         if (isWrapper()) {
             return asWriter(routed(request, tokens, true));
@@ -86,7 +86,7 @@ final class R2dbcPoolFence extends PoolFence {
         }
         // A factory below this one must not check the same connection.
         Mono<Connection> acquired = checked.acquire(
-                Mono.<Connection>fromDirect(request).contextWrite(Lender::exempt),
+                Mono.<Connection>fromDirect(request).contextWrite(ConnectionTemplate::exempt),
                 tokens,
                 connection -> judged(connection, tokens));
         return isOneDatabase() ? pools.setUp(this).then(acquired) : asWriter(acquired);
@@ -196,7 +196,7 @@ final class R2dbcPoolFence extends PoolFence {
         return Mono.defer(() -> Mono.usingWhen(
                                 Mono.<Connection>fromDirect(factory.create()), this::accessOf, Connection::close)
                         .cache())
-                .contextWrite(Lender::exempt)
+                .contextWrite(ConnectionTemplate::exempt)
                 .then();
     }
 

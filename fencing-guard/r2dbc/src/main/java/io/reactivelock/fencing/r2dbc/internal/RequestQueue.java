@@ -13,7 +13,7 @@ import reactor.util.context.Context;
  * The order of the steps on one connection: each starts after the one before it has passed the turn on. Steps that pass
  * it on at once run in a loop, so that thousands of queued statements need no deep stack. Thread-safe.
  */
-final class TurnQueue {
+final class RequestQueue {
     private final Queue<Consumer<Runnable>> waiting = new ArrayDeque<>(2);
     private boolean isTaken;
     private boolean isDraining;

@@ -20,7 +20,7 @@ import reactor.util.context.ContextView;
  * a timeout goes back unused. Running work learns of a cancel from its {@link Borrowed}, and stops at a safe
  * point.
  */
-public class Lender<B extends Borrowed> {
+public class ConnectionTemplate<B extends Borrowed> {
     /** The texts with which r2dbc-pool, or a driver in its validation query, reports a connection that died while idle. */
     private static final Pattern DEAD = Pattern.compile("validation failed|[Cc]onnection is close");
 
@@ -33,7 +33,7 @@ public class Lender<B extends Borrowed> {
     /** The time for the whole interrupt. It needs a new connection, which can take longer than a short reply timeout. */
     public static final Duration LONGEST_INTERRUPT = Duration.ofSeconds(30);
 
-    private static final Logger LOG = Loggers.getLogger(Lender.class);
+    private static final Logger LOG = Loggers.getLogger(ConnectionTemplate.class);
 
     private final Mono<B> request;
     private final ReplyTimeouts connecting;
@@ -42,18 +42,18 @@ public class Lender<B extends Borrowed> {
      * @param request borrows one connection for each subscription
      * @param connecting limits the wait for a connection, which then fails with a {@link NoConnectionException}
      */
-    public Lender(Mono<B> request, ReplyTimeouts connecting) {
+    public ConnectionTemplate(Mono<B> request, ReplyTimeouts connecting) {
         this.request = request;
         this.connecting = connecting;
     }
 
     /** Marks a borrower whose writes no pool may check against the leases of its Context, such as the library itself. */
     public static Context exempt(Context context) {
-        return context.put(Lender.class, true);
+        return context.put(ConnectionTemplate.class, true);
     }
 
     public static boolean isExempt(ContextView context) {
-        return context.hasKey(Lender.class);
+        return context.hasKey(ConnectionTemplate.class);
     }
 
     /**
@@ -74,15 +74,15 @@ public class Lender<B extends Borrowed> {
     }
 
     /** Lends a connection for any length of time. The work must limit its own statements. */
-    public final <T> Mono<T> lend(Function<B, Mono<T>> work) {
-        return lend(work, null);
+    public final <T> Mono<T> withConnection(Function<B, Mono<T>> work) {
+        return withConnection(work, null);
     }
 
     /**
      * @param abort gives the work a deadline of its own, and ends the session of work that misses it. That deadline
      *     starts with the work. If the wait counted, a long queue would end healthy sessions, and never shrink. (G15)
      */
-    final <T> Mono<T> lend(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort) {
+    final <T> Mono<T> withConnection(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort) {
         return Mono.create(sink -> new Loan<>(work, abort, sink).start());
     }
 
@@ -144,7 +144,7 @@ public class Lender<B extends Borrowed> {
         private void granted(B lent) {
             borrowed = lent;
             if (!state.compareAndSet(State.WAITING, State.WORKING)) {
-                lent.giveBack(context, () -> {});
+                lent.release(context, () -> {});
                 return;
             }
             connecting.end(this);
@@ -198,10 +198,10 @@ public class Lender<B extends Borrowed> {
         /** Ends the deadline before the return, so that a timeout cannot close the next borrower's connection. */
         private void finish(B lent, @Nullable Throwable error) {
             if (end(State.WORKING)) {
-                lent.giveBack(context, () -> signal(lent, error));
+                lent.release(context, () -> signal(lent, error));
             } else {
                 lent.markUnusable();
-                aborted.subscribe(null, null, () -> lent.giveBack(context, () -> {}));
+                aborted.subscribe(null, null, () -> lent.release(context, () -> {}));
             }
         }
 

@@ -9,16 +9,16 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * One subscription to a request of a {@link LeasedConnection}. In its turn, it takes the guard's steps before the request,
+ * One subscription to a request of a {@link FencedR2dbcConnection}. In its turn, it takes the guard's steps before the request,
  * and hands the request to its subscriber. The turn then passes on, unless the request has asked to keep it.
  */
-final class RequestInTurn {
+final class QueuedRequest {
     private final MonoSink<Flux<Object>> subscriber;
     private volatile Runnable pass = () -> {};
     private volatile boolean isWithdrawn;
     private volatile boolean keepsTurn;
 
-    RequestInTurn(MonoSink<Flux<Object>> subscriber) {
+    QueuedRequest(MonoSink<Flux<Object>> subscriber) {
         this.subscriber = subscriber;
     }
 
@@ -27,7 +27,7 @@ final class RequestInTurn {
      *
      * @param prepare takes the guard's steps, and ends with {@link #handOver}
      */
-    void start(TurnQueue turns, Function<RequestInTurn, Mono<Void>> prepare) {
+    void start(RequestQueue turns, Function<QueuedRequest, Mono<Void>> prepare) {
         subscriber.onCancel(() -> isWithdrawn = true);
         turns.take(ofTurn -> {
             pass = ofTurn;

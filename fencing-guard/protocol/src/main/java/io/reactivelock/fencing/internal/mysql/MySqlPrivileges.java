@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import java.util.List;
@@ -9,7 +9,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.Loggers;
 
 /** The warnings of {@code verifySchema} about rights that only some programs need. They change nothing. */
-final class MySqlRights {
+final class MySqlPrivileges {
     /** A right, a statement that needs it, and the calls that send such a statement. */
     private record Right(String name, String statement, String neededBy) {}
 
@@ -44,42 +44,42 @@ final class MySqlRights {
 
     private final MySqlErrors errors;
 
-    MySqlRights(MySqlErrors errors) {
+    MySqlPrivileges(MySqlErrors errors) {
         this.errors = errors;
     }
 
     /** @param existing the reply of {@link MySqlSchema#EXISTING} */
-    Mono<Void> warn(Link<?> link, List<String> existing) {
+    Mono<Void> warn(MonitoredSession<?> link, List<String> existing) {
         return Flux.fromIterable(ON_TABLES)
                 .concatMap(right -> probe(link, right))
                 .then(existing.contains(MySqlSchema.SWITCH) ? Mono.empty() : warnOfDefiners(link));
     }
 
     /** The server checks the rights when it prepares a statement, and runs nothing. */
-    private Mono<Void> probe(Link<?> link, Right right) {
+    private Mono<Void> probe(MonitoredSession<?> link, Right right) {
         return link.send("PREPARE reactive_lock_probe FROM '" + right.statement() + "'")
                 .then(link.send("DEALLOCATE PREPARE reactive_lock_probe"))
                 .then()
                 .onErrorResume(errors::isRejection, refusal -> {
                     if (errors.lacksRight(refusal)) {
-                        Loggers.getLogger(MySqlRights.class)
+                        Loggers.getLogger(MySqlPrivileges.class)
                                 .warn(
                                         "The guard's database user lacks the right {}. Grant it if you need {}",
                                         right.name(),
                                         right.neededBy());
                     } else {
-                        Loggers.getLogger(MySqlRights.class)
+                        Loggers.getLogger(MySqlPrivileges.class)
                                 .warn("Could not test the guard's right {}: {}", right.name(), refusal.getMessage());
                     }
                     return Mono.empty();
                 });
     }
 
-    private static Mono<Void> warnOfDefiners(Link<?> link) {
+    private static Mono<Void> warnOfDefiners(MonitoredSession<?> link) {
         return link.send(OF_OTHER_USERS)
                 .map(Reply::texts)
                 .filter(routines -> !routines.isEmpty())
-                .doOnNext(routines -> Loggers.getLogger(MySqlRights.class)
+                .doOnNext(routines -> Loggers.getLogger(MySqlPrivileges.class)
                         .warn(
                                 "The routines {} run as another user, so the next holder may lack the right to end a"
                                         + " session that has lost its lock inside one. If you call them under a lock,"

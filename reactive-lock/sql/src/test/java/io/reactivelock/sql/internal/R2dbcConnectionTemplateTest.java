@@ -24,14 +24,15 @@ import reactor.test.StepVerifier;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @ChangesJvm("replaces Reactor's schedulers")
-class ConnectionLenderTest {
+class R2dbcConnectionTemplateTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();
     private final ReplyTimeouts timeouts = new ReplyTimeouts(LIMIT);
     private final Sinks.One<Connection> grant = Sinks.one();
-    private final ConnectionLender lender = new ConnectionLender(new Factory(grant.asMono()), timeouts, timeouts);
+    private final R2dbcConnectionTemplate lender =
+            new R2dbcConnectionTemplate(new Factory(grant.asMono()), timeouts, timeouts);
     private final Sinks.One<String> reply = Sinks.one();
     private final Sinks.Empty<Void> returned = Sinks.empty();
     private final List<Object> events = new CopyOnWriteArrayList<>();
@@ -47,7 +48,7 @@ class ConnectionLenderTest {
         ReplyTimeouts patient = new ReplyTimeouts(PATIENCE);
         Factory factory = new Factory(Mono.just(unpooled(() -> closers.add(Thread.currentThread()))));
 
-        new ConnectionLender(factory, patient, patient)
+        new R2dbcConnectionTemplate(factory, patient, patient)
                 .lendWithDeadline(
                         borrowed -> {
                             if (outcome.equals("unusable")) {
@@ -65,8 +66,10 @@ class ConnectionLenderTest {
     @Test
     @DisplayName("G7: a connection that arrives after a cancel or a timeout goes back unused")
     void returnsLateConnections() {
-        lender.lend(borrowed -> Mono.just(events.add("work"))).subscribe().dispose();
-        StepVerifier.create(lender.lend(borrowed -> Mono.just(events.add("work"))))
+        lender.withConnection(borrowed -> Mono.just(events.add("work")))
+                .subscribe()
+                .dispose();
+        StepVerifier.create(lender.withConnection(borrowed -> Mono.just(events.add("work"))))
                 .then(() -> time.advanceTimeBy(LIMIT))
                 .expectErrorMatches(e -> e instanceof NoConnectionException && e.getCause() == null)
                 .verify(PATIENCE);
@@ -83,7 +86,7 @@ class ConnectionLenderTest {
     void dropsNoErrorAfterACancel() {
         Hooks.onErrorDropped(events::add);
         grant.tryEmitValue(pooled);
-        lender.lend(borrowed -> reply.asMono()).subscribe().dispose();
+        lender.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
 
         reply.tryEmitError(new IllegalStateException("the statement was interrupted"));
 
@@ -96,7 +99,7 @@ class ConnectionLenderTest {
     void reportsAnEmptyFactory() {
         grant.tryEmitEmpty();
 
-        StepVerifier.create(lender.lend(borrowed -> reply.asMono()))
+        StepVerifier.create(lender.withConnection(borrowed -> reply.asMono()))
                 .expectErrorMatches(e -> e instanceof NoConnectionException && e.getCause() != null)
                 .verify(PATIENCE);
     }
@@ -105,7 +108,7 @@ class ConnectionLenderTest {
     @DisplayName("work without a deadline outlasts the timeout, and its result follows the return")
     void workWithoutADeadlineOutlastsTheTimeout() {
         grant.tryEmitValue(pooled);
-        lender.lend(borrowed -> reply.asMono()).subscribe(events::add, events::add);
+        lender.withConnection(borrowed -> reply.asMono()).subscribe(events::add, events::add);
         time.advanceTimeBy(LIMIT.multipliedBy(2));
 
         reply.tryEmitValue("rows");
@@ -164,7 +167,7 @@ class ConnectionLenderTest {
     @DisplayName("a return that hangs delays the result by the timeout, and is not cancelled")
     void limitsTheReturn() {
         grant.tryEmitValue(pooled);
-        lender.lend(borrowed -> Mono.just("rows")).subscribe(events::add, events::add);
+        lender.withConnection(borrowed -> Mono.just("rows")).subscribe(events::add, events::add);
 
         time.advanceTimeBy(LIMIT);
 

@@ -5,9 +5,9 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Beginning;
-import io.reactivelock.fencing.internal.Entries;
-import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.TransactionFence;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;
@@ -44,7 +44,7 @@ import reactor.util.concurrent.Queues;
  *
  * <p>A transaction that starts with LOCK TABLE also gets an entry of the whole session.
  */
-final class PostgresEntries implements Entries {
+final class PostgresTransactionFence implements TransactionFence {
 
     /** The SQLSTATEs of the guard's routines, and those of a missing table or routine. */
     private static final Pattern OF_GUARD = Pattern.compile("FG...|42P01|42883");
@@ -58,11 +58,11 @@ final class PostgresEntries implements Entries {
             + " inside a procedure or a text; connect to the server directly, commit from the application, or exempt"
             + " this call with HeldLock.unfenced or R2dbcFencingGuard::unchecked";
 
-    private final Link<?> link;
+    private final MonitoredSession<?> link;
     private final PostgresFences fences;
     private final PostgresDialect dialect;
     private final String what;
-    private final SessionNotes notes;
+    private final SessionState notes;
 
     /** The resource, the token and the holder of each lease. */
     private final List<List<Object>> leases;
@@ -97,13 +97,13 @@ final class PostgresEntries implements Entries {
     /** Whether the driver has noted an isolation level for this transaction, which only its own commit forgets. */
     private volatile boolean needsDriver;
 
-    PostgresEntries(
-            Link<?> link,
+    PostgresTransactionFence(
+            MonitoredSession<?> link,
             PostgresFences fences,
             PostgresDialect dialect,
             String what,
             SortedMap<String, FencingToken> tokens,
-            SessionNotes notes) {
+            SessionState notes) {
         this.link = link;
         this.fences = fences;
         this.dialect = dialect;
@@ -157,7 +157,7 @@ final class PostgresEntries implements Entries {
     }
 
     @Override
-    public Mono<Void> beforeAlone(
+    public Mono<Void> beforeAutoCommitStatement(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         isBegunByText = true;
         hasStatements = true;
@@ -282,17 +282,17 @@ final class PostgresEntries implements Entries {
     }
 
     @Override
-    public Mono<Sequel> after(UserStatement statement, boolean hasFailed) {
+    public Mono<AfterStatement> after(UserStatement statement, boolean hasFailed) {
         hasEntered &= !statement.ends();
         isHidden &= !statement.opens();
         if (link.session().state() != SqlSession.State.OPEN) {
-            return (runsAlone ? leaveAfterAlone() : Mono.<Void>empty()).thenReturn(Sequel.LEAVE);
+            return (runsAlone ? leaveAfterAlone() : Mono.<Void>empty()).thenReturn(AfterStatement.LEAVE);
         }
         if (isHidden && hasFailed && hasEntered) {
             // The driver may have failed by itself, after a write. The entry still holds, and a check could only fail.
             // The commit of an aborted transaction would roll back in silence, and leave a batch its earlier counts.
             String commit = statement.has(StatementKind.SERIES) ? "SELECT 1; COMMIT" : "COMMIT";
-            return PostgresDialect.confirmed(what, link.sendPatiently(commit))
+            return PostgresDialect.confirmed(what, link.sendWithoutTimeout(commit))
                     .onErrorMap(
                             this::isAborted,
                             aborted -> new FencingGuardException(
@@ -300,14 +300,14 @@ final class PostgresEntries implements Entries {
                                     what + ": the server has rolled back all statements of this batch, because one has"
                                             + " failed; correct that one, and send the batch again",
                                     null))
-                    .thenReturn(Sequel.LEAVE);
+                    .thenReturn(AfterStatement.LEAVE);
         }
-        return Mono.just(isHidden ? Sequel.COMMIT : Sequel.STAY);
+        return Mono.just(isHidden ? AfterStatement.COMMIT : AfterStatement.STAY);
     }
 
     @Override
-    public @Nullable String obstacle(UserStatement statement, boolean isAlone) {
-        return !isAlone && statement.worksAfterEnd()
+    public @Nullable String obstacle(UserStatement statement, boolean isAutoCommitStatement) {
+        return !isAutoCommitStatement && statement.worksAfterEnd()
                 ? "a write must not follow the end of the open transaction in one text or batch, because it would"
                         + " commit unchecked; send it by itself"
                 : null;
@@ -334,7 +334,7 @@ final class PostgresEntries implements Entries {
         Sql sql = sessionEntry.mayBeHeld() && !runsAlone
                 ? sessionEntry.unlocking(entering(new PostgresScript())).toSql(false)
                 : entry();
-        return link.sendPatiently(sql).onErrorMap(this::ofCheck).then();
+        return link.sendWithoutTimeout(sql).onErrorMap(this::ofCheck).then();
     }
 
     /**
@@ -346,10 +346,10 @@ final class PostgresEntries implements Entries {
         // A driver skips its commit without an open transaction, and would keep its setting. It gets an empty one.
         boolean sendsTwo = needsDriver && link.session().state() == SqlSession.State.OPEN;
         String end = sendsTwo ? "COMMIT; BEGIN" : "COMMIT";
-        Mono<Reply> own = PostgresDialect.confirmed(what, link.sendPatiently(entry().followedBy(end)))
+        Mono<Reply> own = PostgresDialect.confirmed(what, link.sendWithoutTimeout(entry().followedBy(end)))
                 .onErrorResume(this::isAborted, aborted -> isHidden ? link.send("ROLLBACK") : Mono.empty())
                 .onErrorMap(this::ofCheck);
-        return (sendsTwo && hasEntered ? Link.pipeline(own, ofDriver) : own.then(ofDriver))
+        return (sendsTwo && hasEntered ? MonitoredSession.pipeline(own, ofDriver) : own.then(ofDriver))
                 .then(Mono.defer(this::leave));
     }
 
@@ -386,7 +386,8 @@ final class PostgresEntries implements Entries {
                         ? dialect.rollBack(link).then(link.send(script.toSql(false)))
                         : Mono.error(e));
         return PostgresDialect.confirmed(what, sent)
-                .onErrorMap(e -> dialect.own(what, Stage.OPEN, dialect.errors().ofFence(what, e)));
+                .onErrorMap(e -> dialect.translateGuardError(
+                        what, Stage.OPEN, dialect.errors().ofFence(what, e)));
     }
 
     /** The errors of the commit itself stay the driver's, so that the application's framework translates them. */

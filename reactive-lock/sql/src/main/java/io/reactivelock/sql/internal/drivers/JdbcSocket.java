@@ -15,13 +15,13 @@ import reactor.util.Loggers;
  * The socket of a JDBC driver. JDBC's own {@code abort} does not suffice on a silent network: MariaDB's driver first
  * connects to the server, and Connector/J with several hosts waits for the running statement.
  */
-public record JdbcWire(Socket socket) implements Wire {
+public record JdbcSocket(Socket socket) implements DriverSocket {
 
-    private static final Logger LOG = Loggers.getLogger(JdbcWire.class);
+    private static final Logger LOG = Loggers.getLogger(JdbcSocket.class);
 
     /** Returns the socket of a driver's own connection, unless that is closed, or a wrapper or its version hides it. */
-    public static Optional<Wire> of(Connection driver) {
-        return JdbcDrivers.socket(driver).map(JdbcWire::new);
+    public static Optional<DriverSocket> of(Connection driver) {
+        return JdbcDrivers.socket(driver).map(JdbcSocket::new);
     }
 
     @Override

@@ -22,7 +22,7 @@ import reactor.util.Loggers;
  * Without the gate, that statement could arrive behind the rollback. It would then commit without a check, or join the
  * transaction of the connection's next borrower.
  */
-public final class Gate {
+public final class RequestBarrier {
     private final String what;
     private final SqlSession<?> session;
     private final PendingCalls pendingCalls;
@@ -44,7 +44,7 @@ public final class Gate {
     /**
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
      */
-    public Gate(String what, SqlSession<?> session, PendingCalls pendingCalls, boolean needsTransaction) {
+    public RequestBarrier(String what, SqlSession<?> session, PendingCalls pendingCalls, boolean needsTransaction) {
         this.pendingCalls = pendingCalls;
         this.what = what;
         this.session = session;
@@ -59,7 +59,7 @@ public final class Gate {
 
         /** Counts this request as a pending call until its end. */
         public Request countedAs(PendingCalls.Call state) {
-            synchronized (Gate.this) {
+            synchronized (RequestBarrier.this) {
                 counted = state;
                 pendingCalls.begin(state);
             }
@@ -68,7 +68,7 @@ public final class Gate {
 
         /** Runs an action once the gate is revoked, if this request is still running and so delays what follows. */
         public void whenAwaited(Runnable action) {
-            synchronized (Gate.this) {
+            synchronized (RequestBarrier.this) {
                 if (!isRevoked) {
                     whenAwaited = action;
                     return;
@@ -80,7 +80,7 @@ public final class Gate {
         /** Records that the driver sends nothing more for this request. Further calls do nothing. */
         public void end() {
             boolean wasLast;
-            synchronized (Gate.this) {
+            synchronized (RequestBarrier.this) {
                 wasLast = !hasEnded && running.remove(this) && running.isEmpty() && isRevoked;
                 if (!hasEnded && counted != null) {
                     pendingCalls.end(counted);
@@ -163,7 +163,7 @@ public final class Gate {
         String message = what + ": the work has ended, so its connection refuses statements; let the work's result"
                 + " wait for all of them, without a cache, a detached step or a fallback that outruns one";
         if (!isCancelled.getAsBoolean()) {
-            Loggers.getLogger(Gate.class).warn("{}", message);
+            Loggers.getLogger(RequestBarrier.class).warn("{}", message);
         }
         return new FencingGuardException(Kind.PERMANENT, message, null);
     }
@@ -176,7 +176,7 @@ public final class Gate {
     }
 
     /** Records the first error that dooms the transaction. */
-    public synchronized void doom(Throwable error) {
+    public synchronized void markRollbackOnly(Throwable error) {
         if (failure == null) {
             failure = error;
         }

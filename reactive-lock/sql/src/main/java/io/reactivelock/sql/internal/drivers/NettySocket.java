@@ -23,10 +23,10 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The channel of a driver on Netty. It counts bytes only after the first question, so a quick call pays nothing. */
-public final class NettyWire implements Wire {
+public final class NettySocket implements DriverSocket {
 
-    private static final Logger LOG = Loggers.getLogger(NettyWire.class);
-    private static final AttributeKey<NettyWire> KEY = AttributeKey.valueOf(NettyWire.class, "wire");
+    private static final Logger LOG = Loggers.getLogger(NettySocket.class);
+    private static final AttributeKey<NettySocket> KEY = AttributeKey.valueOf(NettySocket.class, "wire");
 
     /** The prefixes of the options of Netty's native transports, whose classes may be missing. */
     private static final List<String> TRANSPORTS =
@@ -41,18 +41,18 @@ public final class NettyWire implements Wire {
     // Confined to the channel's event loop
     private long unsent;
 
-    private NettyWire(Channel channel) {
+    private NettySocket(Channel channel) {
         this.channel = channel;
     }
 
-    public static Wire of(Channel channel) {
-        Attribute<NettyWire> known = channel.attr(KEY);
-        NettyWire created = new NettyWire(channel);
+    public static DriverSocket of(Channel channel) {
+        Attribute<NettySocket> known = channel.attr(KEY);
+        NettySocket created = new NettySocket(channel);
         return Objects.requireNonNullElse(known.setIfAbsent(created), created);
     }
 
     /** Returns the channel of a connection of Reactor Netty, on which all known R2DBC drivers build. */
-    static @Nullable Wire ofReactor(@Nullable Object connection) {
+    static @Nullable DriverSocket ofReactor(@Nullable Object connection) {
         return connection == null ? null : of(((DisposableChannel) connection).channel());
     }
 

@@ -12,8 +12,8 @@ import reactor.util.Loggers;
  *
  * @param threads starts a thread if none is idle, and has no queue
  */
-public record PatientThreads(Executor threads) implements Executor {
-    private static final Logger LOG = Loggers.getLogger(PatientThreads.class);
+public record RetryingExecutor(Executor threads) implements Executor {
+    private static final Logger LOG = Loggers.getLogger(RetryingExecutor.class);
     private static final int PAUSE_MILLIS = 100;
 
     @Override

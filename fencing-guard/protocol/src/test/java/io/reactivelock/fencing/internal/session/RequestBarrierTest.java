@@ -11,14 +11,17 @@ import reactor.test.util.TestLogger;
 import reactor.util.Loggers;
 
 @ChangesJvm("the loggers")
-class GateTest {
+class RequestBarrierTest {
     @Test
     void logsALateStatementWithItsResource() { // E22
         TestLogger log = new TestLogger();
         Loggers.useCustomLoggers(name -> log);
         SqlSession<?> unused = (SqlSession<?>) Proxy.newProxyInstance(
-                Gate.class.getClassLoader(), new Class<?>[] {SqlSession.class}, (self, method, values) -> null);
-        Gate gate = new Gate("write to resource 'order:7'", unused, PendingCalls.unmonitored(), false);
+                RequestBarrier.class.getClassLoader(),
+                new Class<?>[] {SqlSession.class},
+                (self, method, values) -> null);
+        RequestBarrier gate =
+                new RequestBarrier("write to resource 'order:7'", unused, PendingCalls.unmonitored(), false);
         gate.revoke();
 
         assertThatExceptionOfType(FencingGuardException.class).isThrownBy(() -> gate.admit(null));

@@ -5,7 +5,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /** A queue of steps that run one after another. Thread-safe. */
-public final class Turns {
+public final class SerialQueue {
     private final AtomicReference<Mono<Void>> last = new AtomicReference<>(Mono.empty());
 
     /** Subscribes to the step after all earlier ones have ended. A cancel gives up its place. */

@@ -6,7 +6,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The socket below a driver's connection. No method blocks, or waits for the driver. */
-public interface Wire {
+public interface DriverSocket {
 
     /** Returns a number that changes while bytes move, and that never changes if the socket does not show that. */
     long traffic();

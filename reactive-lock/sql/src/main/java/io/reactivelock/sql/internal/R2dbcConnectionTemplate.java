@@ -6,15 +6,15 @@ import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
 
-/** A {@link Lender} of R2DBC connections. */
-final class ConnectionLender extends Lender<BorrowedConnection> {
+/** A {@link ConnectionTemplate} of R2DBC connections. */
+final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnection> {
     private final ReplyTimeouts replies;
 
     /**
      * @param connecting limits the wait for a connection, which then fails with a {@link NoConnectionException}
      * @param replies limits the requests that close a connection
      */
-    ConnectionLender(ConnectionFactory pool, ReplyTimeouts connecting, ReplyTimeouts replies) {
+    R2dbcConnectionTemplate(ConnectionFactory pool, ReplyTimeouts connecting, ReplyTimeouts replies) {
         super(
                 // Mono.from would cancel a Flux at its first value, and r2dbc-pool would take the connection back.
                 Mono.<Connection>defer(() -> Mono.fromDirect(pool.create()))
@@ -41,7 +41,7 @@ final class ConnectionLender extends Lender<BorrowedConnection> {
             Function<BorrowedConnection, Mono<T>> work,
             Function<Connection, Mono<Void>> examine,
             Function<Connection, Mono<Void>> interrupt) {
-        return lend(
+        return withConnection(
                 work,
                 silent -> examine.apply(silent.connection())
                         .then(PooledConnections.abort(silent.connection(), replies))

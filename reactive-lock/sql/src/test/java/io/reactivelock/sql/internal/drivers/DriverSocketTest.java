@@ -27,15 +27,15 @@ import reactor.netty.resources.LoopResources;
 import reactor.netty.tcp.TcpClient;
 
 /** The two ways in which TCP proves a connection dead. */
-class WireTest {
+class DriverSocketTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     private final Socket socket = new Socket(server.getInetAddress(), server.getLocalPort());
-    private final Wire wire = new JdbcWire(socket);
+    private final DriverSocket wire = new JdbcSocket(socket);
 
-    WireTest() throws IOException {}
+    DriverSocketTest() throws IOException {}
 
     @AfterEach
     void close() throws IOException {
@@ -84,7 +84,7 @@ class WireTest {
                     : ChannelOption.valueOf("io.netty.channel.epoll.EpollChannelOption#TCP_KEEPIDLE");
             Integer before = onLoop(channel, idle);
 
-            Runnable restore = NettyWire.of(channel).keepAlive();
+            Runnable restore = NettySocket.of(channel).keepAlive();
 
             assertThat(onLoop(channel, ChannelOption.SO_KEEPALIVE)).isTrue();
             assertThat(onLoop(channel, idle)).isEqualTo(10).isNotEqualTo(before);
@@ -114,7 +114,7 @@ class WireTest {
 
     @Test
     void endsAnInterruptedReadingWithoutAnError() { // G14
-        Set<Wire.Ports> ports = Set.of(wire.ports().orElseThrow());
+        Set<DriverSocket.Ports> ports = Set.of(wire.ports().orElseThrow());
 
         Thread.currentThread().interrupt();
         try {

@@ -11,8 +11,8 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.OptionalSteps;
-import io.reactivelock.fencing.internal.SessionNotes;
-import io.reactivelock.fencing.internal.session.Gate;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
@@ -55,11 +55,11 @@ import reactor.util.context.Context;
  * work that has been cancelled, and would otherwise commit by itself. Every request after the close is refused.
  * {@link ConnectionState} has the states and their transitions.
  */
-final class LeasedConnection {
+final class FencedR2dbcConnection {
     private final Connection real;
     private final FencedLeases.Chain<Connection> chain;
-    private final SessionNotes notes = new SessionNotes();
-    private final TurnQueue turns = new TurnQueue();
+    private final SessionState notes = new SessionState();
+    private final RequestQueue turns = new RequestQueue();
     private final ConnectionState state;
     private final AtomicInteger rollbacks = new AtomicInteger();
     private final Mono<Void> closing = Mono.defer(this::closeOnce).cache();
@@ -77,7 +77,7 @@ final class LeasedConnection {
     /**
      * @param firstLook the timer of {@link Abandonment}, if the borrower is a framework that can lose the connection
      */
-    LeasedConnection(Connection real, FencedLeases.Chain<Connection> chain, @Nullable ReplyTimeouts firstLook) {
+    FencedR2dbcConnection(Connection real, FencedLeases.Chain<Connection> chain, @Nullable ReplyTimeouts firstLook) {
         this.real = real;
         this.chain = chain;
         this.isOfFramework = firstLook != null;
@@ -118,7 +118,7 @@ final class LeasedConnection {
         return ofDriver;
     }
 
-    Gate gate() {
+    RequestBarrier gate() {
         return current.gate();
     }
 
@@ -154,7 +154,7 @@ final class LeasedConnection {
         return send(request, turns);
     }
 
-    private Flux<Object> send(UserRequest request, TurnQueue queue) {
+    private Flux<Object> send(UserRequest request, RequestQueue queue) {
         return send(
                 request,
                 queue,
@@ -190,10 +190,10 @@ final class LeasedConnection {
     }
 
     /** A part in the turn of its series is older than any rollback or close that waits for that turn. */
-    private Flux<Object> send(UserRequest request, TurnQueue queue, Supplier<Mono<Void>> prepare) {
+    private Flux<Object> send(UserRequest request, RequestQueue queue, Supplier<Mono<Void>> prepare) {
         Mono<Flux<Object>> routed = Mono.create(sink -> {
             boolean isBehindRollback = queue == turns && rollbacks.get() > 0;
-            new RequestInTurn(sink).start(queue, turn -> {
+            new QueuedRequest(sink).start(queue, turn -> {
                 if (isReleased || (isBehindRollback && request.statement().mayWrite() && !state.hasBegun())) {
                     throw gate().late();
                 }
@@ -234,7 +234,7 @@ final class LeasedConnection {
 
     private Mono<Void> usableFor(UserStatement next) {
         return isBroken()
-                ? current.unlessDoomed()
+                ? current.failIfRollbackOnly()
                         .then(Mono.error(() -> FenceErrors.closedBeforeCommit("statement under a lock")))
                 : OptionalSteps.then(learnMode(), () -> precedesSnapshot(next) ? Mono.empty() : current.locate());
     }
@@ -270,15 +270,16 @@ final class LeasedConnection {
     }
 
     /** Takes the guard's steps before a statement, and hands its request over. */
-    private Mono<Void> route(UserRequest request, RequestInTurn turn) {
+    private Mono<Void> route(UserRequest request, QueuedRequest turn) {
         ApplicationTransaction<Connection> transaction = current;
         UserStatement statement = request.statement();
-        boolean isAlone = !isInTransaction();
-        transaction.requireCheckable(statement, isAlone);
-        if (transaction.needsStepAfter(statement, isAlone)) {
+        boolean isAutoCommitStatement = !isInTransaction();
+        transaction.requireCheckable(statement, isAutoCommitStatement);
+        if (transaction.needsStepAfter(statement, isAutoCommitStatement)) {
             return turn.handOver(
                     request.parts().isEmpty()
-                            ? RequestWithStepAfter.run(session(), turn, () -> steps(statement, turn), request, isAlone)
+                            ? RequestWithStepAfter.run(
+                                    session(), turn, () -> steps(statement, turn), request, isAutoCommitStatement)
                             : Series.run(request.parts(), Driver.of(session()), turn, turns, this::send));
         }
         Flux<Object> gated = R2dbcHandle.gated(
@@ -288,8 +289,8 @@ final class LeasedConnection {
                 session(),
                 request.isBound() && !session().pool().isMySql() ? Origin.APPLICATION_WHEN_READ : Origin.APPLICATION,
                 !request.parts().isEmpty());
-        Mono<Void> before = isAlone
-                ? transaction.beforeAlone(statement, new TreeMap<>(), Mono.empty())
+        Mono<Void> before = isAutoCommitStatement
+                ? transaction.beforeAutoCommitStatement(statement, new TreeMap<>(), Mono.empty())
                 : OptionalSteps.then(
                         transaction.admit(turn.context(), statement, false, null),
                         () -> transaction.before(statement, state.isReadOnly()));
@@ -310,14 +311,14 @@ final class LeasedConnection {
     }
 
     /** In auto-commit, a statement gets a transaction of its own. */
-    private GuardSteps steps(UserStatement statement, RequestInTurn turn) {
-        boolean isAlone = !isInTransaction();
-        ApplicationTransaction<Connection> transaction = isAlone ? chain.on(real, notes) : current;
+    private GuardSteps steps(UserStatement statement, QueuedRequest turn) {
+        boolean isAutoCommitStatement = !isInTransaction();
+        ApplicationTransaction<Connection> transaction = isAutoCommitStatement ? chain.on(real, notes) : current;
         return new GuardSteps(
                 transaction,
                 statement,
                 turn.context(),
-                isAlone,
+                isAutoCommitStatement,
                 state,
                 notes,
                 Mono.defer(this::failIfLost),
@@ -380,7 +381,7 @@ final class LeasedConnection {
     private Mono<Void> commitUnlessLost() {
         return gate().close()
                 .then(failIfLost())
-                .doOnError(gate()::doom)
+                .doOnError(gate()::markRollbackOnly)
                 .onErrorComplete()
                 .then(Mono.defer(this::commitNow));
     }
@@ -489,7 +490,7 @@ final class LeasedConnection {
         if (turns.runIfFree(() -> isReleased = true)
                 && !needsRollback()
                 && OptionalSteps.isNothing(gate().closeNow())) {
-            return giveBack(isUnusable());
+            return release(isUnusable());
         }
         Mono<Void> cleaned = turns.run(() -> {
             isReleased = true;
@@ -499,7 +500,7 @@ final class LeasedConnection {
                 .limit(cleaned)
                 .then(Mono.fromSupplier(this::isUnusable))
                 .onErrorReturn(true)
-                .flatMap(this::giveBack);
+                .flatMap(this::release);
     }
 
     private Mono<Void> rollBackAtClose() {
@@ -517,12 +518,12 @@ final class LeasedConnection {
         return state.health() != Health.GOOD || hasFailedEntry() || current.isUnusable();
     }
 
-    private Mono<Void> giveBack(boolean isUnusable) {
+    private Mono<Void> release(boolean isUnusable) {
         isReleased = true; // a close that has timed out has not had its turn
         if (turns.isFree()) { // a commit that outlasts the close ends its turns itself
             current.endTurns();
         }
-        return Mono.create(sink -> PooledConnections.giveBack(
+        return Mono.create(sink -> PooledConnections.release(
                 real, isUnusable, chain.timeouts(), Context.of(sink.contextView()), sink::success));
     }
 

@@ -13,10 +13,10 @@ import reactor.core.publisher.Mono;
  * database. An instance serves the leases of one borrower on one connection, and can serve several transactions in a
  * row. Its steps must not overlap. A step that fails needs a {@link #rollBack}.
  */
-public interface Entries {
+public interface TransactionFence {
 
     /** The guard's step after a statement that may have begun or ended a transaction. */
-    enum Sequel {
+    enum AfterStatement {
         /** None, because the application has an open transaction. */
         STAY,
         /** A checked commit, because the statement's writes would be committed on the bare driver. */
@@ -59,7 +59,8 @@ public interface Entries {
      *
      * @param stopAutoCommit tells the driver that several statements belong together, if the database needs that
      */
-    Mono<Void> beforeAlone(UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit);
+    Mono<Void> beforeAutoCommitStatement(
+            UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit);
 
     /** Advances the fences that are due, and checks the leases in a transaction that ends at once. */
     default Mono<Void> beforeMaintenance(SortedMap<String, FencingToken> due) {
@@ -81,11 +82,11 @@ public interface Entries {
     boolean needsStepAfter(UserStatement statement);
 
     /** Decides the step after a statement. */
-    Mono<Sequel> after(UserStatement statement, boolean hasFailed);
+    Mono<AfterStatement> after(UserStatement statement, boolean hasFailed);
 
     /** Returns the reason for which a statement cannot be fenced, with the remedy, or null if it can be. */
     @Nullable
-    String obstacle(UserStatement statement, boolean isAlone);
+    String obstacle(UserStatement statement, boolean isAutoCommitStatement);
 
     /** Returns the error of an application's statement, or a refusal if the guard has caused that error. */
     Throwable explain(Throwable error);

@@ -17,9 +17,9 @@ import reactor.util.Loggers;
  * <p>Each test keeps its connection, so that the next test gets another one. The first quick answer ends the series. At
  * most one test of a series waits for the pool at a time.
  */
-public final class Doubts {
+public final class IdleConnectionValidator {
 
-    private static final Logger LOG = Loggers.getLogger(Doubts.class);
+    private static final Logger LOG = Loggers.getLogger(IdleConnectionValidator.class);
 
     /** A connection that has not answered after this time is left to its test, and the next one is borrowed. */
     private static final Duration QUICK = Duration.ofMillis(100);
@@ -34,14 +34,14 @@ public final class Doubts {
         Mono<?> start(Runnable hasBorrowed);
     }
 
-    public Doubts(Test test) {
+    public IdleConnectionValidator(Test test) {
         this(() -> List.of(test));
     }
 
     /**
      * @param series returns a test for each group of connections that the pool keeps apart
      */
-    public Doubts(Supplier<List<Test>> series) {
+    public IdleConnectionValidator(Supplier<List<Test>> series) {
         this.series = series;
     }
 
@@ -50,7 +50,7 @@ public final class Doubts {
         if (isRunning.compareAndSet(false, true)) {
             Flux.defer(() -> Flux.fromIterable(series.get()))
                     .flatMap(test -> Mono.defer(() -> next(test))
-                            .repeat(Lender.MOST_DEAD)
+                            .repeat(ConnectionTemplate.MOST_DEAD)
                             .takeWhile(isSlow -> isSlow))
                     .doFinally(end -> isRunning.set(false))
                     .subscribe();

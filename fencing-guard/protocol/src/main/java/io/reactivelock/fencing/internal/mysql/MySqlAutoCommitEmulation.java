@@ -2,8 +2,8 @@ package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.Entries.Sequel;
-import io.reactivelock.fencing.internal.Link;
+import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.TransactionFence.AfterStatement;
 import io.reactivelock.fencing.internal.mysql.MySqlEntryCalls.Left;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
@@ -27,8 +27,8 @@ import reactor.core.publisher.Mono;
  *
  * <p>An instance serves one connection, whose statements take turns.
  */
-final class MySqlSequels {
-    private final Link<?> link;
+final class MySqlAutoCommitEmulation {
+    private final MonitoredSession<?> link;
     private final MySqlEntryCalls calls;
     private final MySqlWarnings warnings;
     private final String what;
@@ -36,7 +36,7 @@ final class MySqlSequels {
     /** The counts before the last statement that the server may be asked about. */
     private volatile MySqlBoundaries before = new MySqlBoundaries(0, 0, 0);
 
-    MySqlSequels(Link<?> link, MySqlEntryCalls calls, MySqlWarnings warnings, String what) {
+    MySqlAutoCommitEmulation(MonitoredSession<?> link, MySqlEntryCalls calls, MySqlWarnings warnings, String what) {
         this.link = link;
         this.calls = calls;
         this.warnings = warnings;
@@ -77,10 +77,10 @@ final class MySqlSequels {
      * But a deadlock also undoes the earlier statements, whose counts the driver reports, and the driver may have sent
      * further ones since. Nothing is committed then.
      */
-    Mono<Sequel> ofPlain(UserStatement statement, boolean hasFailed) {
+    Mono<AfterStatement> ofPlain(UserStatement statement, boolean hasFailed) {
         return hasFailed && statement.isSeveral()
-                ? calls.hasSavepoint().flatMap(has -> has ? Mono.just(Sequel.COMMIT) : Mono.error(undone()))
-                : Mono.just(Sequel.COMMIT);
+                ? calls.hasSavepoint().flatMap(has -> has ? Mono.just(AfterStatement.COMMIT) : Mono.error(undone()))
+                : Mono.just(AfterStatement.COMMIT);
     }
 
     /**
@@ -88,36 +88,37 @@ final class MySqlSequels {
      *
      * @param resumes whether the end of the transaction returns the application to auto-commit
      */
-    static @Nullable Sequel byText(UserStatement statement, boolean hasFailed, boolean isHidden, boolean resumes) {
+    static @Nullable AfterStatement byText(
+            UserStatement statement, boolean hasFailed, boolean isHidden, boolean resumes) {
         if (hasFailed) {
             if (isHidden) {
-                return statement.mayWrite() || statement.isSeveral() ? null : Sequel.LEAVE;
+                return statement.mayWrite() || statement.isSeveral() ? null : AfterStatement.LEAVE;
             }
-            return resumes && statement.mayWrite() ? null : Sequel.STAY;
+            return resumes && statement.mayWrite() ? null : AfterStatement.STAY;
         }
         if (statement.opens()) {
-            return Sequel.STAY;
+            return AfterStatement.STAY;
         }
         if (statement.ends() && !statement.hasOpenWork()) {
-            return Sequel.LEAVE;
+            return AfterStatement.LEAVE;
         }
         if (!resumes) {
-            return Sequel.STAY;
+            return AfterStatement.STAY;
         }
-        return statement.weight() == StatementKind.PROCEDURE ? null : Sequel.COMMIT;
+        return statement.weight() == StatementKind.PROCEDURE ? null : AfterStatement.COMMIT;
     }
 
     /** Applies the table. */
-    Mono<Sequel> byServer(Left left, UserStatement statement, boolean hasFailed, boolean isHidden) {
+    Mono<AfterStatement> byServer(Left left, UserStatement statement, boolean hasFailed, boolean isHidden) {
         if (left == Left.SAME) {
-            return Mono.just(isHidden ? Sequel.COMMIT : Sequel.STAY);
+            return Mono.just(isHidden ? AfterStatement.COMMIT : AfterStatement.STAY);
         }
         if (isHidden && hasFailed && statement.mayWrite() && statement.has(StatementKind.SERIES)) {
             return Mono.error(untrueCounts());
         }
         boolean isHiddenCall = isHidden && statement.weight() == StatementKind.PROCEDURE;
         if (left == Left.NONE && !isHiddenCall) {
-            return Mono.just(Sequel.LEAVE);
+            return Mono.just(AfterStatement.LEAVE);
         }
         return MySqlBoundaries.of(link).map(now -> {
             MySqlBoundaries all = now.since(before);
@@ -125,27 +126,27 @@ final class MySqlSequels {
             if (isHiddenCall && sent.rollbacks() > sent.begins()) {
                 warnings.mayDiffer(what); // a ROLLBACK that does nothing in auto-commit has undone writes here
             }
-            return left == Left.NONE ? Sequel.LEAVE : ofOther(sent, statement, hasFailed, isHidden);
+            return left == Left.NONE ? AfterStatement.LEAVE : ofOther(sent, statement, hasFailed, isHidden);
         });
     }
 
-    private Sequel ofOther(MySqlBoundaries sent, UserStatement statement, boolean hasFailed, boolean isHidden) {
+    private AfterStatement ofOther(MySqlBoundaries sent, UserStatement statement, boolean hasFailed, boolean isHidden) {
         // The server counts a COMMIT AND CHAIN only as an end, so a failure after one can be inside a transaction.
         boolean mayHaveChained = hasFailed
                 && sent.ends() > 0
                 && (statement.weight() == StatementKind.PROCEDURE || statement.has(StatementKind.BEGIN));
         if (sent.begins() == 0 && !mayHaveChained) {
-            return Sequel.COMMIT;
+            return AfterStatement.COMMIT;
         }
         if (sent.begins() > sent.ends()) {
-            return Sequel.STAY;
+            return AfterStatement.STAY;
         }
         if (isHidden) {
             warnings.mayDiffer(what);
-            return hasFailed ? Sequel.LEAVE : Sequel.COMMIT;
+            return hasFailed ? AfterStatement.LEAVE : AfterStatement.COMMIT;
         }
         warnings.keptOpen(what);
-        return Sequel.STAY;
+        return AfterStatement.STAY;
     }
 
     private FencingGuardException undone() {

@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** The order of a leased connection's steps, which is the same for every driver. */
-class LeasedConnectionTest {
+class FencedR2dbcConnectionTest {
     /** Longer than the test waits, so that no timer ends a deadlock. */
     private static final Duration NEVER = Duration.ofHours(1);
 
@@ -46,18 +46,19 @@ class LeasedConnectionTest {
         locks.close().block(PATIENCE);
     }
 
-    static Stream<Named<Function<LeasedConnection, Mono<Void>>>> endings() {
-        return Stream.of(Named.of("close", LeasedConnection::close), Named.of("rollback", LeasedConnection::rollBack));
+    static Stream<Named<Function<FencedR2dbcConnection, Mono<Void>>>> endings() {
+        return Stream.of(
+                Named.of("close", FencedR2dbcConnection::close), Named.of("rollback", FencedR2dbcConnection::rollBack));
     }
 
     /** A lost lease closes the connection on another thread, at any moment of a write. */
     @ParameterizedTest
     @MethodSource("endings")
-    void anEndThatOvertakesAStartingWriteDoesNotWaitForIt(Function<LeasedConnection, Mono<Void>> ending) { // E23
+    void anEndThatOvertakesAStartingWriteDoesNotWaitForIt(Function<FencedR2dbcConnection, Mono<Void>> ending) { // E23
         CompletableFuture<CompletableFuture<Void>> end = new CompletableFuture<>();
 
         // The write starts on the connection's event loop, so the reply to the end cannot arrive before it.
-        Function<LeasedConnection, Mono<Void>> overtaken = connection -> connection
+        Function<FencedR2dbcConnection, Mono<Void>> overtaken = connection -> connection
                 .send(new UserRequest(connection.real(), Mono.empty(), UserStatement.WRITING))
                 .doFirst(() -> end.complete(ending.apply(connection).toFuture()))
                 .then();
@@ -152,7 +153,7 @@ class LeasedConnectionTest {
                 .then();
     }
 
-    private Mono<Void> onLeased(Function<LeasedConnection, Mono<Void>> work) {
+    private Mono<Void> onLeased(Function<FencedR2dbcConnection, Mono<Void>> work) {
         return guard.withLock(
                 locks,
                 LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER),
@@ -160,6 +161,6 @@ class LeasedConnectionTest {
                         checked.create(factory.create())
                                 .map(handle -> ((LeasedHandle) Proxy.getInvocationHandler(handle)).connection()),
                         work,
-                        LeasedConnection::close));
+                        FencedR2dbcConnection::close));
     }
 }

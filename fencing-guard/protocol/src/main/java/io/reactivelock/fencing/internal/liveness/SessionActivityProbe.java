@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.liveness;
 
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.util.List;
@@ -19,9 +19,9 @@ import reactor.util.Loggers;
  * Asks the server whether the sessions of silent calls are working. One login serves all silent calls, so the cost does
  * not grow with the trouble. A question that fails changes nothing. Thread-safe. (G13)
  */
-public final class ServerQuestions {
+public final class SessionActivityProbe {
 
-    private static final Logger LOG = Loggers.getLogger(ServerQuestions.class);
+    private static final Logger LOG = Loggers.getLogger(SessionActivityProbe.class);
 
     private static final Duration BETWEEN_LOGINS = Duration.ofSeconds(10);
 
@@ -32,7 +32,7 @@ public final class ServerQuestions {
     private final SessionInspector inspector;
     private final AtomicBoolean isAsking = new AtomicBoolean();
 
-    public ServerQuestions(ProbeSource<?> pool, SessionInspector inspector) {
+    public SessionActivityProbe(ProbeSource<?> pool, SessionInspector inspector) {
         this.pool = pool;
         this.inspector = inspector;
     }
@@ -49,9 +49,10 @@ public final class ServerQuestions {
         }
         isAsking.set(true);
         due.forEach(Silence::asked);
-        ReplyTimeouts patient = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
-        new Lender<>(Mono.defer(pool::beside).map(session -> new Probe(session, patient, pool::number)), patient)
-                .lend(other -> Flux.fromIterable(due)
+        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.LONGEST_INTERRUPT);
+        new ConnectionTemplate<>(
+                        Mono.defer(pool::beside).map(session -> new Probe(session, patient, pool::number)), patient)
+                .withConnection(other -> Flux.fromIterable(due)
                         .concatMap(silence -> ask(other, silence))
                         .then())
                 .doFinally(end -> isAsking.set(false))

@@ -6,7 +6,7 @@ import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.sql.internal.Borrowed;
-import io.reactivelock.sql.internal.Lender;
+import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.io.EOFException;
 import java.util.List;
@@ -22,7 +22,7 @@ import reactor.util.context.Context;
  *
  * @param <C> the driver's type of a connection
  */
-public final class Link<C> extends Borrowed {
+public final class MonitoredSession<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
@@ -41,11 +41,11 @@ public final class Link<C> extends Borrowed {
     private volatile boolean isCommitting;
 
     /** Creates a link that only the timeouts limit. */
-    Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
+    MonitoredSession(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
         this(session, dialect, timeouts, PendingCalls.unmonitored());
     }
 
-    Link(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts, PendingCalls pendingCalls) {
+    MonitoredSession(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts, PendingCalls pendingCalls) {
         this.pendingCalls = pendingCalls;
         this.session = session;
         this.dialect = dialect;
@@ -84,11 +84,11 @@ public final class Link<C> extends Borrowed {
     }
 
     /** Sends without a reply timeout, for a statement that can queue behind an application's, or run its triggers. */
-    public Mono<Reply> sendPatiently(String sql) {
-        return sendPatiently(Sql.of(sql));
+    public Mono<Reply> sendWithoutTimeout(String sql) {
+        return sendWithoutTimeout(Sql.of(sql));
     }
 
-    public Mono<Reply> sendPatiently(Sql statement) {
+    public Mono<Reply> sendWithoutTimeout(Sql statement) {
         return request(statement).onErrorMap(this::noticed);
     }
 
@@ -196,20 +196,21 @@ public final class Link<C> extends Borrowed {
     /** Asks the server to stop the running statement. */
     Mono<Void> interrupt(boolean isLast) {
         return Mono.defer(() -> dialect.interrupt(this, isLast))
-                .timeout(isLast ? Lender.LONGEST_INTERRUPT : timeouts.length());
+                .timeout(isLast ? ConnectionTemplate.LONGEST_INTERRUPT : timeouts.length());
     }
 
     /** Returns a lender of connections beside this one. */
-    public Lender<Link<C>> beside() {
-        ReplyTimeouts patient = new ReplyTimeouts(Lender.LONGEST_INTERRUPT);
-        return new Lender<>(session.second().map(second -> new Link<>(second, dialect, patient)), patient);
+    public ConnectionTemplate<MonitoredSession<C>> beside() {
+        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.LONGEST_INTERRUPT);
+        return new ConnectionTemplate<>(
+                session.second().map(second -> new MonitoredSession<>(second, dialect, patient)), patient);
     }
 
     @Override
-    protected void giveBack(Context context, Runnable then) {
+    protected void release(Context context, Runnable then) {
         if (isSilent) {
             // A statement that waits for a lock can outlive its connection, so it is stopped first. (G12)
-            Lender.briefly(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
+            ConnectionTemplate.briefly(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
         } else {
             session.close(isUnusable(), context, then);
         }

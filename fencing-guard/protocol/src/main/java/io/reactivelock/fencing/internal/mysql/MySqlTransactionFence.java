@@ -4,9 +4,9 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Beginning;
-import io.reactivelock.fencing.internal.Entries;
-import io.reactivelock.fencing.internal.Link;
-import io.reactivelock.fencing.internal.SessionNotes;
+import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.TransactionFence;
 import io.reactivelock.fencing.internal.mysql.MySqlEntryCalls.Left;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.SqlSession;
@@ -48,12 +48,12 @@ import reactor.util.Loggers;
  * a commit, a rollback, or no transaction  OUTSIDE      IMPLICIT               MANUAL
  * }</pre>
  *
- * <p>{@link MySqlSequels} decides the step after a statement. The fields describe one transaction. Its steps follow
+ * <p>{@link MySqlAutoCommitEmulation} decides the step after a statement. The fields describe one transaction. Its steps follow
  * each other, but can run on different threads.
  */
-final class MySqlEntries implements Entries {
+final class MySqlTransactionFence implements TransactionFence {
 
-    private static final Logger LOG = Loggers.getLogger(MySqlEntries.class);
+    private static final Logger LOG = Loggers.getLogger(MySqlTransactionFence.class);
 
     private static final String OWN_CHECK = "SAVEPOINT reactive_lock_checked";
 
@@ -92,13 +92,13 @@ final class MySqlEntries implements Entries {
         TURNED_MANUAL
     }
 
-    private final Link<?> link;
+    private final MonitoredSession<?> link;
     private final MySqlFences fences;
     private final MySqlErrors errors;
     private final String what;
-    private final SessionNotes notes;
+    private final SessionState notes;
     private final MySqlEntryCalls calls;
-    private final MySqlSequels sequels;
+    private final MySqlAutoCommitEmulation sequels;
 
     private volatile Entry entry = Entry.OUTSIDE;
     private volatile Begin begin = Begin.IMPLICIT;
@@ -118,20 +118,20 @@ final class MySqlEntries implements Entries {
     /** Whether the application has called {@code check} itself, and so relies on this very transaction. */
     private volatile boolean hasOwnCheck;
 
-    MySqlEntries(
-            Link<?> link,
+    MySqlTransactionFence(
+            MonitoredSession<?> link,
             MySqlFences fences,
             MySqlErrors errors,
             String what,
             SortedMap<String, FencingToken> tokens,
-            SessionNotes notes) {
+            SessionState notes) {
         this.link = link;
         this.fences = fences;
         this.errors = errors;
         this.what = what;
         this.notes = notes;
         this.calls = new MySqlEntryCalls(link, fences, errors, what, tokens);
-        this.sequels = new MySqlSequels(link, calls, fences.warnings(), what);
+        this.sequels = new MySqlAutoCommitEmulation(link, calls, fences.warnings(), what);
     }
 
     private void reach(Entry next) {
@@ -213,11 +213,11 @@ final class MySqlEntries implements Entries {
      * plain write or batch keeps that transaction, which also stops the advance of a release without named locks.
      */
     @Override
-    public Mono<Void> beforeAlone(
+    public Mono<Void> beforeAutoCommitStatement(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         mode = Mode.AUTO_COMMIT;
         begin = Begin.HIDDEN;
-        if (!statement.mayWrite() || !MySqlSequels.needsCheck(statement)) {
+        if (!statement.mayWrite() || !MySqlAutoCommitEmulation.needsCheck(statement)) {
             return hide(statement, due, stopAutoCommit);
         }
         Mono<String> reason = notes.hasPendingMode()
@@ -241,9 +241,9 @@ final class MySqlEntries implements Entries {
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         return open(due)
                 .then(Mono.defer(() -> calls.holdAlone().onErrorMap(this::ofCheck)))
-                .flatMap(isAlone -> {
+                .flatMap(isAutoCommitStatement -> {
                     noteCall(statement);
-                    if (!isAlone) {
+                    if (!isAutoCommitStatement) {
                         return stopAutoCommit.then(sequels.beforeHidden(statement));
                     }
                     begin = Begin.NONE;
@@ -265,7 +265,7 @@ final class MySqlEntries implements Entries {
             return step.apply(enter(Set.of(), ""));
         }
         if (!enters
-                && !MySqlSequels.needsCheck(statement)
+                && !MySqlAutoCommitEmulation.needsCheck(statement)
                 && !fences.releasedTriggers().concern(statement, hasPassedRow)) {
             noteUse();
             return Mono.empty();
@@ -277,7 +277,7 @@ final class MySqlEntries implements Entries {
 
     @Override
     public boolean mayCommit(UserStatement statement) {
-        return MySqlSequels.mayCommit(statement);
+        return MySqlAutoCommitEmulation.mayCommit(statement);
     }
 
     /** Checks ahead of a statement that may commit, or that a released trigger would reject. */
@@ -285,7 +285,7 @@ final class MySqlEntries implements Entries {
         boolean isFirst = entry == Entry.ENTERED && begin == Begin.IMPLICIT && !notes.isExposed();
         reach(Entry.UNCERTAIN);
         noteUse();
-        if (MySqlSequels.needsCheck(statement)) {
+        if (MySqlAutoCommitEmulation.needsCheck(statement)) {
             return checkBefore(statement, isFirst)
                     .onErrorMap(this::ofCheck)
                     .doOnSuccess(held -> noteCall(statement))
@@ -334,11 +334,11 @@ final class MySqlEntries implements Entries {
 
     /** A statement that ends the transaction does so without the driver's methods, as on the bare connection. */
     @Override
-    public Mono<Sequel> after(UserStatement statement, boolean hasFailed) {
+    public Mono<AfterStatement> after(UserStatement statement, boolean hasFailed) {
         hasPassedRow = false;
         hasOwnCheck &= hasFailed || !statement.ends() || statement.opens();
         return sequel(statement, hasFailed).doOnNext(sequel -> {
-            if (sequel != Sequel.STAY) {
+            if (sequel != AfterStatement.STAY) {
                 needsDriver = false;
             } else if (begin != Begin.IMPLICIT || (statement.opens() && !hasFailed)) {
                 begin = Begin.EXPLICIT;
@@ -347,22 +347,25 @@ final class MySqlEntries implements Entries {
     }
 
     /** Chooses the step that leaves the session as a bare connection would be after the same statement. */
-    private Mono<Sequel> sequel(UserStatement statement, boolean hasFailed) {
+    private Mono<AfterStatement> sequel(UserStatement statement, boolean hasFailed) {
         if (begin == Begin.NONE) {
             return ask(calls.afterAlone())
-                    .flatMap(left -> left == Left.NONE ? Mono.just(Sequel.LEAVE) : adopt.thenReturn(Sequel.STAY));
+                    .flatMap(left -> left == Left.NONE
+                            ? Mono.just(AfterStatement.LEAVE)
+                            : adopt.thenReturn(AfterStatement.STAY));
         }
-        if (begin == Begin.UNDONE && !MySqlSequels.needsCheck(statement)) {
+        if (begin == Begin.UNDONE && !MySqlAutoCommitEmulation.needsCheck(statement)) {
             notes.loseCounts();
-            return Mono.just(Sequel.COMMIT); // a driver may have sent the rest of its batch after the deadlock
+            return Mono.just(AfterStatement.COMMIT); // a driver may have sent the rest of its batch after the deadlock
         }
         boolean isHidden = begin == Begin.HIDDEN;
-        if (isHidden && !MySqlSequels.needsCheck(statement)) {
+        if (isHidden && !MySqlAutoCommitEmulation.needsCheck(statement)) {
             notes.loseCounts();
             return sequels.ofPlain(statement, hasFailed);
         }
         // An own check must fail the next commit if its transaction has ended, so that transaction stays.
-        Sequel known = MySqlSequels.byText(statement, hasFailed, isHidden, mode == Mode.AUTO_COMMIT && !hasOwnCheck);
+        AfterStatement known = MySqlAutoCommitEmulation.byText(
+                statement, hasFailed, isHidden, mode == Mode.AUTO_COMMIT && !hasOwnCheck);
         if (known != null) {
             if (isHidden && !statement.has(StatementKind.BEGIN)) {
                 notes.loseCounts();
@@ -379,8 +382,8 @@ final class MySqlEntries implements Entries {
     }
 
     @Override
-    public @Nullable String obstacle(UserStatement statement, boolean isAlone) {
-        return MySqlStatements.obstacle(statement, isAlone, notes.hasLostCounts());
+    public @Nullable String obstacle(UserStatement statement, boolean isAutoCommitStatement) {
+        return MySqlStatements.obstacle(statement, isAutoCommitStatement, notes.hasLostCounts());
     }
 
     /**
@@ -408,7 +411,7 @@ final class MySqlEntries implements Entries {
     public Mono<Void> beforeOwnCheck() {
         return Mono.defer(() -> hasOwnCheck || link.session().state() != SqlSession.State.OPEN
                 ? Mono.empty()
-                : link.sendPatiently(OWN_CHECK)
+                : link.sendWithoutTimeout(OWN_CHECK)
                         .doOnSuccess(set -> hasOwnCheck = true)
                         .then());
     }

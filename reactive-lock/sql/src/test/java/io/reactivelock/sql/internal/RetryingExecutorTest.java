@@ -7,12 +7,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-class PatientThreadsTest {
+class RetryingExecutorTest {
     @Test
     void runsATaskWhenTheProcessHasThreadsAgain() throws Exception {
         AtomicInteger offers = new AtomicInteger();
         CompletableFuture<Integer> acceptedOffer = new CompletableFuture<>();
-        PatientThreads threads = new PatientThreads(task -> {
+        RetryingExecutor threads = new RetryingExecutor(task -> {
             if (offers.incrementAndGet() < 3) {
                 throw new OutOfMemoryError("unable to create native thread");
             }

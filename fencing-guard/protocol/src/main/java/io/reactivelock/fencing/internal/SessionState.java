@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The facts about one borrowed connection that outlast a transaction. The connection's wrapper lets its statements take
  * turns, so only one thread changes them at a time.
  */
-public final class SessionNotes {
+public final class SessionState {
     private volatile @Nullable String schema;
     private volatile @Nullable PendingCalls pendingCalls;
     private volatile boolean mayHaveLeftSchema;

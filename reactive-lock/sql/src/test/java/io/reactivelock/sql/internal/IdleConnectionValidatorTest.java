@@ -11,14 +11,14 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @ChangesJvm("the schedulers")
-class DoubtsTest {
+class IdleConnectionValidatorTest {
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();
     private final AtomicInteger tests = new AtomicInteger();
 
     @Test
     void testsSilentConnectionsSideBySideUntilOneAnswers() { // G14
-        Doubts doubts = new Doubts(
+        IdleConnectionValidator doubts = new IdleConnectionValidator(
                 borrowed -> (tests.incrementAndGet() <= 9 ? Mono.never() : Mono.just("answer")).doFirst(borrowed));
 
         doubts.raise();
@@ -31,11 +31,11 @@ class DoubtsTest {
 
     @Test
     void aQuickAnswerEndsOnlyTheSeriesOfItsGroup() { // G14
-        Doubts.Test healthy = borrowed -> Mono.just("answer").doFirst(borrowed);
-        Doubts.Test silent =
+        IdleConnectionValidator.Test healthy = borrowed -> Mono.just("answer").doFirst(borrowed);
+        IdleConnectionValidator.Test silent =
                 borrowed -> (tests.incrementAndGet() <= 3 ? Mono.never() : Mono.just("answer")).doFirst(borrowed);
 
-        new Doubts(() -> List.of(healthy, silent)).raise();
+        new IdleConnectionValidator(() -> List.of(healthy, silent)).raise();
         time.advanceTimeBy(Duration.ofMinutes(1));
 
         assertThat(tests).hasValue(4);
@@ -43,7 +43,8 @@ class DoubtsTest {
 
     @Test
     void addsOnlyOneWaiterToAnExhaustedPool() { // G14
-        Doubts doubts = new Doubts(borrowed -> Mono.never().doFirst(tests::incrementAndGet));
+        IdleConnectionValidator doubts =
+                new IdleConnectionValidator(borrowed -> Mono.never().doFirst(tests::incrementAndGet));
 
         doubts.raise();
         doubts.raise();
