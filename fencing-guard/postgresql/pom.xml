@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.fencing.postgresql</module.name>
+    <sql.package>postgresql</sql.package>
   </properties>
 
   <dependencies>
@@ -40,6 +41,15 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+      </plugin>
+    </plugins>
+  </build>
 
   <profiles>
     <profile>

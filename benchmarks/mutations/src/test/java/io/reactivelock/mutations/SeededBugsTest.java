@@ -11,6 +11,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that every seeded bug can still be run on the current code. Only the run itself shows that the bug is killed.
@@ -34,6 +35,23 @@ class SeededBugsTest {
                 assertThat(file.getValue()).as(bug.id()).isNotEqualTo(Files.readString(root.resolve(file.getKey())));
             }
         }
+    }
+
+    @Test
+    @DisplayName("reach the assembled script from a patched part")
+    void reachTheAssembledScript(@TempDir Path project) throws IOException {
+        String main = "fencing-guard/mysql-sql/src/main/";
+        Path parts = Files.createDirectories(project.resolve(main + "sql"));
+        for (String name : List.of("20.sql", "30.sql", "10.sql", "10.sql.orig")) {
+            Files.writeString(parts.resolve(name), name + ";");
+        }
+
+        assertThat(SqlParts.assemble(project, Map.of(main + "sql/20.sql", "bug;", "A.java", "a")))
+                .isEqualTo(Map.of(
+                        main + "resources/io/reactivelock/fencing/mysql/fencing_guard.sql",
+                        "10.sql;bug;30.sql;",
+                        "A.java",
+                        "a"));
     }
 
     @Test

@@ -3,10 +3,11 @@ package io.reactivelock.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.releases.Release;
+import io.reactivelock.releases.SqlScript;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -17,6 +18,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** A released instance installs its functions in PostgreSQL whenever it starts. They must not undo today's logic. */
 class ReleasedFunctionsTest {
     private static final String RESOURCES = "/src/main/resources/io/reactivelock/";
+    private static final List<String> FIRST_SCRIPTS =
+            List.of("fencing-guard" + RESOURCES + "fencing/fencing_guard.sql");
+    private static final List<String> SCRIPTS = List.of(
+            "fencing-guard/postgresql" + RESOURCES + "fencing/postgresql/fencing_guard.sql",
+            "reactive-lock/backends/postgresql" + RESOURCES + "postgresql/reactive_lock.sql");
     private static final Pattern FUNCTION = Pattern.compile(
             "^CREATE OR REPLACE (?:FUNCTION|PROCEDURE) (?:\\w+\\.)?(\\w+)\\(.*?(\\$\\w+\\$)(.*?)\\2",
             Pattern.MULTILINE | Pattern.DOTALL);
@@ -45,8 +51,8 @@ class ReleasedFunctionsTest {
     @ParameterizedTest
     @MethodSource("firstAndNewest")
     void aChangedFunctionHasANewName(Release release) throws IOException {
-        Map<String, String> today = bodies(Release.checkout());
-        Map<String, String> released = bodies(release.sources());
+        Map<String, String> today = bodies(Release.checkout(), SCRIPTS);
+        Map<String, String> released = bodies(release.sources(), release == Release.F91FA14 ? FIRST_SCRIPTS : SCRIPTS);
         released.keySet().retainAll(today.keySet());
         released.remove(RAISE);
         released.remove(TERMINATE);
@@ -69,16 +75,10 @@ class ReleasedFunctionsTest {
     }
 
     /** Returns the body of each function, without comments, messages and blanks. */
-    private static Map<String, String> bodies(Path root) throws IOException {
+    private static Map<String, String> bodies(Path root, List<String> scripts) throws IOException {
         Map<String, String> bodies = new HashMap<>();
-        for (Path script : Stream.of(
-                        "fencing-guard" + RESOURCES + "fencing/fencing_guard.sql",
-                        "fencing-guard/postgresql" + RESOURCES + "fencing/postgresql/fencing_guard.sql",
-                        "reactive-lock/backends/postgresql" + RESOURCES + "postgresql/reactive_lock.sql")
-                .map(root::resolve)
-                .filter(Files::exists)
-                .toList()) {
-            FUNCTION.matcher(Files.readString(script))
+        for (String script : scripts) {
+            FUNCTION.matcher(SqlScript.read(root, script))
                     .results()
                     .forEach(function -> bodies.put(
                             function.group(1), function.group(3).replaceAll("--.*|RAISE EXCEPTION '[^']*'|\\s", "")));

@@ -3,11 +3,11 @@ package io.reactivelock.upgrades;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.releases.Release;
+import io.reactivelock.releases.SqlScript;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.upgrades.application.Application;
 import io.reactivelock.upgrades.application.MySqlApplication;
-import java.nio.file.Files;
 import java.sql.SQLException;
 import java.util.Comparator;
 import java.util.List;
@@ -87,7 +87,7 @@ class MySqlStoreTest extends SqlStoreContract<MySqlApplication> {
         for (String script : SCRIPTS) {
             tables.database()
                     .execute(STATEMENT
-                            .matcher(Files.readString(release.sources().resolve(script)))
+                            .matcher(SqlScript.read(release.sources(), script))
                             .results()
                             .map(MatchResult::group)
                             .toArray(String[]::new));

@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.releases.Release;
+import io.reactivelock.releases.SqlScript;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.upgrades.application.Application;
 import io.reactivelock.upgrades.application.PostgresApplication;
 import io.reactivelock.upgrades.application.Scenario;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.List;
@@ -83,7 +83,7 @@ class PostgresStoreTest extends SqlStoreContract<PostgresApplication> {
     @Override
     void load(Release release, StoredState state) throws Exception {
         for (String script : scripts(release)) {
-            tables.execute(Files.readString(release.sources().resolve(script)));
+            tables.execute(SqlScript.read(release.sources(), script));
         }
         tables.execute("SELECT fencing_guard_enforce('stock', 'name')");
         if (state.parts().contains("row-fences")) {

@@ -1,0 +1,153 @@
+-- Terminates a session with the privileges of the login role, which owns its sessions whatever role they have set.
+-- Returns null unless the current role or the login role may update the fences: an API such as PostgREST lets callers
+-- who cannot reset their role call functions. A SET clause for the role would hide the current role from that check.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_terminate_as_login(p_pid integer) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_role  text := current_setting('role');
+    v_ended boolean;
+BEGIN
+    IF has_any_column_privilege('guard_schema.fencing_guard', 'UPDATE')
+        OR has_any_column_privilege(session_user, 'guard_schema.fencing_guard', 'UPDATE')
+    THEN
+        PERFORM set_config('role', 'none', true);
+        v_ended := pg_terminate_backend(p_pid);
+        PERFORM set_config('role', v_role, true);
+    END IF;
+    RETURN v_ended;
+END
+$guard$;
+
+-- Ends a session. Returns false if it is already gone, and null if neither the current role nor the login role may.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_terminate(p_pid integer) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+BEGIN
+    BEGIN
+        RETURN pg_terminate_backend(p_pid);
+    EXCEPTION WHEN insufficient_privilege THEN
+        RETURN guard_schema.fencing_guard_terminate_as_login(p_pid);
+    END;
+EXCEPTION WHEN insufficient_privilege THEN
+    RETURN NULL;
+END
+$guard$;
+
+-- Tells whether the administrator forbids the ending of sessions. The switch is a function or a procedure that only has
+-- to exist. No script creates, calls or drops it.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_spares_sessions() RETURNS boolean
+LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $guard$
+    SELECT to_regprocedure('guard_schema.fencing_guard_ends_no_session()') IS NOT NULL;
+$guard$;
+
+-- Returns the other sessions that have entered a resource, or null if this role may not read the server's locks.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_entered_sessions(p_key bigint) RETURNS integer[]
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+BEGIN
+    RETURN ARRAY(
+        SELECT pid FROM pg_locks WHERE locktype = 'advisory' AND objsubid = 1 AND mode = 'ShareLock' AND granted
+            AND (classid::bigint << 32 | objid::bigint) = p_key AND pid <> pg_backend_pid()
+            AND database = (SELECT oid FROM pg_database WHERE datname = current_database()));
+EXCEPTION WHEN insufficient_privilege THEN
+    RETURN NULL;
+END
+$guard$;
+
+-- Waits for the transactions that have entered a resource, and keeps new ones out until the commit. The wait lasts the
+-- lock timeout, or five seconds without one. Sessions that remain after a fifth of it, or after a second, are ended.
+-- Both times fit into the session's other timeouts, which would otherwise stop each successor before it ends anybody.
+-- Clients parse the warning, so it must not change.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_exclude_2(p_resource text) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = warning AS $guard$
+DECLARE
+    v_key      bigint := guard_schema.fencing_guard_key(p_resource);
+    v_timeout  text := current_setting('lock_timeout');
+    v_wait     interval := coalesce(nullif(v_timeout, '0'), '5s');
+    v_allowed  interval := least(nullif(current_setting('statement_timeout'), '0')::interval,
+        nullif(current_setting('transaction_timeout', true), '0')::interval);
+    v_grace    interval := least(v_wait / 5, v_allowed / 5, '1s');
+    v_end      timestamptz := clock_timestamp() + least(v_wait, v_allowed * 0.8);
+    v_millis   integer;
+    v_sessions integer[];
+    v_pid      integer;
+    v_ended    integer[] := '{}';
+    v_obstacle text;
+BEGIN
+    IF pg_try_advisory_xact_lock(v_key) THEN
+        RETURN;
+    END IF;
+    LOOP
+        BEGIN
+            v_millis := extract(epoch FROM least(v_grace, v_end - clock_timestamp())) * 1000;
+            PERFORM set_config('lock_timeout', greatest(v_millis, 1)::text, true);
+            PERFORM pg_advisory_xact_lock(v_key);
+            PERFORM set_config('lock_timeout', v_timeout, true);
+            RETURN;
+        EXCEPTION WHEN lock_not_available OR deadlock_detected THEN
+            v_sessions := guard_schema.fencing_guard_entered_sessions(v_key);
+        END;
+        v_obstacle := CASE WHEN v_sessions IS NULL THEN format(': grant SELECT on pg_locks to %I', current_user) END;
+        FOREACH v_pid IN ARRAY coalesce(v_sessions, '{}') LOOP
+            CONTINUE WHEN v_pid = ANY (v_ended);
+            IF guard_schema.fencing_guard_spares_sessions() THEN
+                v_obstacle := format(' in session %s, and fencing_guard_ends_no_session forbids ending it', v_pid);
+                CONTINUE;
+            END IF;
+            CASE guard_schema.fencing_guard_terminate(v_pid)
+                WHEN true THEN
+                    v_ended := v_ended || v_pid;
+                    RAISE WARNING 'ended session %, whose transaction outlasted its lease of "%"', v_pid, p_resource
+                        USING ERRCODE = '01FG0';
+                WHEN false THEN
+                    NULL;
+                ELSE
+                    v_obstacle := format(
+                        ' in session %s: grant pg_signal_backend to %I, or end that session', v_pid, session_user);
+            END CASE;
+        END LOOP;
+        EXIT WHEN clock_timestamp() >= v_end;
+    END LOOP;
+    RAISE lock_not_available
+        USING MESSAGE = format('an earlier holder of "%s" still has an open transaction%s', p_resource, v_obstacle);
+END
+$guard$;
+
+-- Ends the session that has locked a fence below the token, if it has stopped in the middle of a request or a reply. No
+-- idle timeout runs there. A holder with a valid lease calls this after it has waited for the fence in vain.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_end_stuck(p_resource text, p_token bigint) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = warning SET role = 'none' AS $guard$
+DECLARE
+    v_pid integer;
+BEGIN
+    SELECT session.pid INTO v_pid FROM guard_schema.fencing_guard AS fence
+    JOIN pg_stat_activity AS session ON session.backend_xid = fence.xmax
+    WHERE fence.resource = p_resource AND fence.token < p_token
+        AND session.state = 'active' AND session.wait_event IN ('ClientRead', 'ClientWrite')
+        AND session.state_change < now() - interval '1 s';
+    IF FOUND AND guard_schema.fencing_guard_terminate(v_pid) THEN
+        RAISE WARNING 'ended session %, whose transaction outlasted its lease of "%"', v_pid, p_resource
+            USING ERRCODE = '01FG0';
+    END IF;
+END
+$guard$;
+
+-- Extends fencing_guard_end_stuck: it obeys the administrator's switch, and demands a lock on the table. The row alone
+-- proves too little, because after shared locks its xmax is a number of another kind, which can equal any transaction.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_end_stuck_2(p_resource text, p_token bigint) RETURNS void
+LANGUAGE sql SET search_path = pg_catalog, pg_temp SET role = 'none' AS $guard$
+    SELECT guard_schema.fencing_guard_end_stuck(p_resource, p_token)
+    WHERE NOT guard_schema.fencing_guard_spares_sessions() AND EXISTS (
+        SELECT FROM guard_schema.fencing_guard AS fence
+        JOIN pg_stat_activity AS session ON session.backend_xid = fence.xmax AND session.datname = current_database()
+        JOIN pg_locks AS held ON held.pid = session.pid AND held.relation = fence.tableoid
+        WHERE fence.resource = p_resource AND held.mode IN ('RowShareLock', 'RowExclusiveLock'));
+$guard$;
+
+-- Tells whether nobody has entered a resource or changes its fence. It keeps no slot of the server's lock table.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_is_vacant(p_resource text) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_key bigint := guard_schema.fencing_guard_key(p_resource);
+BEGIN
+    RETURN CASE WHEN pg_try_advisory_lock(v_key) THEN pg_advisory_unlock(v_key) ELSE false END;
+END
+$guard$;

@@ -1,0 +1,275 @@
+-- Tells whether this transaction has passed the guard for a resource: it holds the lock of the fence row, taken outside
+-- any savepoint. Volatile, because the row can be newer than the snapshot of the calling statement.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_holds(p_resource text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $guard$
+BEGIN
+    RETURN EXISTS (SELECT FROM guard_schema.fencing_guard AS fence
+        WHERE fence.resource = p_resource AND fence.xmax = pg_current_xact_id_if_assigned()::xid);
+END
+$guard$;
+
+-- Tells whether an enforced table accepts a row of a resource: this transaction holds the fence, or it or its session
+-- has entered with the highest token.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_admits(p_resource text) RETURNS boolean
+LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $guard$
+BEGIN
+    IF current_user <> session_user AND guard_schema.fencing_guard_needs_login('{SELECT}') THEN
+        RETURN guard_schema.fencing_guard_admits_as_login(p_resource);
+    END IF;
+    RETURN EXISTS (SELECT FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource
+        AND (fence.xmax = pg_current_xact_id_if_assigned()::xid OR strpos(
+            concat(current_setting('fencing_guard.entered', true), current_setting('fencing_guard.entered_session', true)),
+            guard_schema.fencing_guard_entry(fence.resource, fence.token, fence.holder)) > 0));
+END
+$guard$;
+
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_admits_as_login(p_resource text) RETURNS boolean
+LANGUAGE sql SET search_path = pg_catalog, pg_temp SET role = 'none' AS $guard$
+    SELECT guard_schema.fencing_guard_admits(p_resource);
+$guard$;
+
+-- Advances the fence. Accepts a higher token, or the same token of the same holder.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_advance_2(
+    p_resource text, p_token bigint, p_holder text, p_lock_timeout integer
+) RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_token  bigint;
+    v_holder text;
+BEGIN
+    PERFORM guard_schema.fencing_guard_limit_lock_waits(p_lock_timeout);
+    -- the usual case takes one statement
+    UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = now()
+        WHERE fence.resource = p_resource AND fence.token < p_token AND p_token <= 4611686018427387904;
+    IF FOUND THEN
+        RETURN;
+    END IF;
+    PERFORM guard_schema.fencing_guard_require_token(p_token);
+    INSERT INTO guard_schema.fencing_guard AS fence (resource, token, holder)
+    VALUES (p_resource, p_token, p_holder)
+    ON CONFLICT (resource) DO UPDATE
+        SET token = excluded.token, holder = excluded.holder, advanced_at = excluded.advanced_at
+        WHERE fence.token < excluded.token OR (fence.token = excluded.token AND fence.holder = excluded.holder);
+    -- the row is locked even if it was not updated; a new row may have been raised to the floor
+    SELECT fence.token, fence.holder INTO STRICT v_token, v_holder
+    FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource;
+    IF v_token <> p_token OR v_holder <> p_holder THEN
+        PERFORM guard_schema.fencing_guard_stale(p_resource, p_token, v_token);
+    END IF;
+END
+$guard$;
+
+-- Does the usual case of fencing_guard_advance_2 more cheaply, and leaves the others to it.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_advance_3(
+    p_resource text, p_token bigint, p_holder text, p_lock_timeout integer
+) RETURNS void LANGUAGE plpgsql AS $guard$
+DECLARE
+    v_unused pg_catalog.text;
+BEGIN
+    IF current_user OPERATOR(pg_catalog.<>) session_user
+        AND guard_schema.fencing_guard_needs_login('{SELECT,INSERT,UPDATE}'::pg_catalog.text[])
+    THEN
+        PERFORM guard_schema.fencing_guard_advance_as_login(p_resource, p_token, p_holder, p_lock_timeout);
+        RETURN;
+    END IF;
+    IF pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0' THEN
+        v_unused := pg_catalog.set_config('lock_timeout', p_lock_timeout::pg_catalog.text, true);
+    END IF;
+    -- inside the UPDATE, this condition would need a node of its own in the plan
+    IF p_token OPERATOR(pg_catalog.<=) 4611686018427387904 THEN
+        UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = pg_catalog.now()
+        WHERE fence.resource OPERATOR(pg_catalog.=) p_resource AND fence.token OPERATOR(pg_catalog.<) p_token;
+    END IF;
+    IF NOT FOUND THEN
+        PERFORM guard_schema.fencing_guard_advance_2(p_resource, p_token, p_holder, p_lock_timeout);
+    END IF;
+END
+$guard$;
+
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_advance_as_login(
+    p_resource text, p_token bigint, p_holder text, p_lock_timeout integer
+) RETURNS void LANGUAGE sql SET search_path = pg_catalog, pg_temp SET role = 'none' AS $guard$
+    SELECT guard_schema.fencing_guard_advance_2(p_resource, p_token, p_holder, p_lock_timeout);
+$guard$;
+
+-- Advances the fence in the transaction that grants a lock in the same database. It skips a locked fence and raises no
+-- stale-token error. Returns whether the token is the highest. If not, as during an earlier holder's write, the holder
+-- advances by itself.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_try_advance(p_resource text, p_token bigint, p_holder text)
+RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_token  bigint;
+    v_holder text;
+BEGIN
+    SELECT fence.token, fence.holder INTO v_token, v_holder
+    FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource FOR UPDATE SKIP LOCKED;
+    IF v_token >= p_token THEN
+        RETURN v_token = p_token AND v_holder = p_holder;
+    ELSIF p_token > 4611686018427387904 THEN
+        RETURN false;
+    ELSIF v_token < p_token THEN
+        UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = now()
+        WHERE fence.resource = p_resource;
+        RETURN true;
+    END IF;
+    -- the row is missing or locked; a new row may be raised to the floor
+    IF NOT EXISTS (SELECT FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource) THEN
+        INSERT INTO guard_schema.fencing_guard (resource, token, holder) VALUES (p_resource, p_token, p_holder)
+        ON CONFLICT (resource) DO NOTHING;
+    END IF;
+    RETURN EXISTS (SELECT FROM guard_schema.fencing_guard AS fence
+        WHERE (fence.resource, fence.token, fence.holder) = (p_resource, p_token, p_holder));
+END
+$guard$;
+
+-- Extends fencing_guard_try_advance: it also skips a fence that a transaction has entered, so a grant does not wait.
+-- Like every advance, it locks the row before the key. Otherwise it would deadlock with a first advance, which inserts
+-- the row and then waits for the key.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_try_advance_2(p_resource text, p_token bigint, p_holder text)
+RETURNS boolean LANGUAGE plpgsql AS $guard$
+BEGIN
+    PERFORM FROM guard_schema.fencing_guard AS fence
+    WHERE fence.resource OPERATOR(pg_catalog.=) p_resource AND fence.token OPERATOR(pg_catalog.<) p_token
+        AND p_token OPERATOR(pg_catalog.<=) 4611686018427387904 FOR UPDATE SKIP LOCKED;
+    IF NOT FOUND THEN
+        IF guard_schema.fencing_guard_is_vacant(p_resource) THEN
+            RETURN guard_schema.fencing_guard_try_advance(p_resource, p_token, p_holder);
+        END IF;
+    ELSIF pg_catalog.pg_try_advisory_xact_lock(guard_schema.fencing_guard_key(p_resource)) THEN
+        UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = pg_catalog.now()
+        WHERE fence.resource OPERATOR(pg_catalog.=) p_resource;
+        RETURN true;
+    END IF;
+    RETURN false;
+END
+$guard$;
+
+-- Accepts the holder of the highest token, or a higher token. The row lock lasts until the end of the transaction.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_check_2(
+    p_resource text, p_token bigint, p_holder text, p_lock_timeout integer, p_idle_timeout integer
+) RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_token  bigint;
+    v_holder text;
+    v_unused text; -- an assignment is cheaper than PERFORM, which starts an executor
+BEGIN
+    v_unused := guard_schema.fencing_guard_limit_lock_waits(p_lock_timeout);
+    v_unused := guard_schema.fencing_guard_limit_silence(p_idle_timeout);
+    v_unused := guard_schema.fencing_guard_require_token(p_token);
+    SELECT fence.token, fence.holder INTO v_token, v_holder
+    FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource FOR UPDATE;
+    IF NOT FOUND THEN
+        RAISE EXCEPTION 'resource "%" has no fence row: advance before the first check', p_resource
+            USING ERRCODE = 'FG002';
+    END IF;
+    IF p_token < v_token OR (p_token = v_token AND p_holder <> v_holder) THEN
+        PERFORM guard_schema.fencing_guard_stale(p_resource, p_token, v_token);
+    END IF;
+    -- a rollback to the savepoint would drop the lock, and later writes would commit without it
+    IF NOT guard_schema.fencing_guard_holds(p_resource) THEN
+        RAISE EXCEPTION 'the check of resource "%" is inside a savepoint: check first, then set savepoints', p_resource
+            USING ERRCODE = 'FG003';
+    END IF;
+    IF p_token > v_token THEN
+        -- the check may have waited for an earlier holder's commit, which the transaction's snapshot does not show
+        IF current_setting('transaction_isolation') IN ('repeatable read', 'serializable') THEN
+            RAISE EXCEPTION 'token % of resource "%" is above the fence (%): advance first, or use READ COMMITTED',
+                p_token, p_resource, v_token USING ERRCODE = 'FG004';
+        END IF;
+        UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = now()
+        WHERE fence.resource = p_resource;
+        -- locks the new row version too
+        PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource FOR UPDATE;
+    END IF;
+    -- fencing_guard_still_passed_2 reads this before the commit
+    v_unused := set_config('fencing_guard.passed', pg_current_xact_id()::text, true);
+END
+$guard$;
+
+-- Does the usual case of fencing_guard_check_2 more cheaply, and leaves the others to it.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_check_3(
+    p_resource text, p_token bigint, p_holder text, p_lock_timeout integer, p_idle_timeout integer
+) RETURNS void LANGUAGE plpgsql AS $guard$
+DECLARE
+    v_unused pg_catalog.text;
+BEGIN
+    IF pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0' THEN
+        v_unused := pg_catalog.set_config('lock_timeout', p_lock_timeout::pg_catalog.text, true);
+    END IF;
+    IF pg_catalog.current_setting('tcp_keepalives_idle') OPERATOR(pg_catalog.<>) '30' THEN
+        v_unused := guard_schema.fencing_guard_probe_client();
+    END IF;
+    IF pg_catalog.current_setting('idle_in_transaction_session_timeout') OPERATOR(pg_catalog.=) '0' THEN
+        v_unused := pg_catalog.set_config('idle_in_transaction_session_timeout', p_idle_timeout::pg_catalog.text, true);
+    ELSE
+        v_unused := guard_schema.fencing_guard_limit_silence(p_idle_timeout);
+    END IF;
+    PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
+        AND fence.token OPERATOR(pg_catalog.=) p_token AND fence.holder OPERATOR(pg_catalog.=) p_holder FOR UPDATE;
+    IF FOUND THEN
+        -- a lock inside a savepoint has another id, and fencing_guard_check_2 rejects it
+        PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
+            AND fence.xmax OPERATOR(pg_catalog.=) pg_catalog.pg_current_xact_id()::pg_catalog.xid;
+    END IF;
+    IF FOUND THEN
+        v_unused := pg_catalog.set_config('fencing_guard.passed', pg_catalog.pg_current_xact_id()::pg_catalog.text, true);
+    ELSE
+        PERFORM guard_schema.fencing_guard_check_2(p_resource, p_token, p_holder, p_lock_timeout, p_idle_timeout);
+    END IF;
+END
+$guard$;
+
+-- Does the work of fencing_guard_try_enter more cheaply. The BEFORE trigger locks the row, and the update passes that
+-- lock on to the new row version, where an enforced table looks for it.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_try_enter_2(
+    p_resource text, p_token bigint, p_holder text, p_lock_timeout integer, p_idle_timeout integer
+) RETURNS boolean LANGUAGE plpgsql AS $guard$
+DECLARE
+    v_unused pg_catalog.text;
+BEGIN
+    IF pg_catalog.current_setting('transaction_isolation') OPERATOR(pg_catalog.<>) 'read committed'
+        OR p_token OPERATOR(pg_catalog.>) 4611686018427387904
+    THEN
+        RETURN false;
+    END IF;
+    IF pg_catalog.current_setting('lock_timeout') OPERATOR(pg_catalog.=) '0' THEN
+        v_unused := pg_catalog.set_config('lock_timeout', p_lock_timeout::pg_catalog.text, true);
+    END IF;
+    IF pg_catalog.current_setting('tcp_keepalives_idle') OPERATOR(pg_catalog.<>) '30' THEN
+        v_unused := guard_schema.fencing_guard_probe_client();
+    END IF;
+    IF pg_catalog.current_setting('idle_in_transaction_session_timeout') OPERATOR(pg_catalog.=) '0' THEN
+        v_unused := pg_catalog.set_config('idle_in_transaction_session_timeout', p_idle_timeout::pg_catalog.text, true);
+    ELSE
+        v_unused := guard_schema.fencing_guard_limit_silence(p_idle_timeout);
+    END IF;
+    UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = pg_catalog.now()
+    WHERE fence.resource OPERATOR(pg_catalog.=) p_resource AND fence.token OPERATOR(pg_catalog.<) p_token;
+    RETURN FOUND
+        AND pg_catalog.set_config('fencing_guard.passed', pg_catalog.pg_current_xact_id()::pg_catalog.text, true) IS NOT NULL;
+END
+$guard$;
+
+-- Rejects the commit of a transaction that passed no check, which happens if the work ended the checked transaction.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_still_passed_2() RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+BEGIN
+    -- the check of format 1 stores an array that starts with the transaction id
+    IF split_part(ltrim(coalesce(current_setting('fencing_guard.passed', true), ''), '{'), ',', 1)
+        <> coalesce(pg_current_xact_id_if_assigned()::text, 'none')
+    THEN
+        RAISE EXCEPTION 'this transaction did not pass the guard' USING ERRCODE = 'FG007';
+    END IF;
+END
+$guard$;
+
+-- Does the usual case of fencing_guard_still_passed_2 more cheaply: a CALL needs no plan, no executor and no row.
+CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_still_passed() LANGUAGE plpgsql AS $guard$
+BEGIN
+    IF pg_catalog.current_setting('fencing_guard.passed', true)
+        OPERATOR(pg_catalog.=) pg_catalog.pg_current_xact_id_if_assigned()::pg_catalog.text
+    THEN
+        RETURN;
+    END IF;
+    PERFORM guard_schema.fencing_guard_still_passed_2();
+END
+$guard$;

@@ -1,0 +1,225 @@
+-- Takes the key of a resource shared while a fence changes, and then waits for the gate. Each wait lasts the lock
+-- timeout, or five seconds without one.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_await_entry(p_resource text, p_token bigint) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_timeout text := current_setting('lock_timeout');
+BEGIN
+    -- a holder that is already stale never waits for a successor, which may wait for its rows
+    PERFORM guard_schema.fencing_guard_stale(p_resource, p_token, fence.token)
+    FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource AND fence.token > p_token;
+    PERFORM guard_schema.fencing_guard_limit_lock_waits(5000);
+    PERFORM pg_advisory_xact_lock_shared(guard_schema.fencing_guard_key(p_resource));
+    BEGIN
+        PERFORM pg_advisory_xact_lock_shared(guard_schema.fencing_guard_key(''));
+        RAISE SQLSTATE 'FG099';
+    EXCEPTION WHEN SQLSTATE 'FG099' THEN
+        NULL; -- the error has released the gate
+    END;
+    PERFORM set_config('lock_timeout', v_timeout, true);
+END
+$guard$;
+
+-- Fails as a serialisation failure if a fence has changed since the snapshot of the transaction. Only a row lock can
+-- tell that.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_require_fresh(p_resource text) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+BEGIN
+    PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource FOR SHARE SKIP LOCKED;
+    RAISE SQLSTATE 'FG099';
+EXCEPTION WHEN SQLSTATE 'FG099' THEN
+    NULL; -- the error has released the row
+END
+$guard$;
+
+-- Enters a resource for the rest of an application's transaction: takes its key shared, passes the gate, and then
+-- demands the exact token. It keeps no row lock, so it never waits for the holder's other transactions. A second call
+-- returns at once, as does a call in a transaction that cannot write.
+CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_enter(p_resource text, p_token bigint, p_holder text)
+LANGUAGE plpgsql AS $guard$
+DECLARE
+    v_entry   pg_catalog.text := guard_schema.fencing_guard_entry(p_resource, p_token, p_holder);
+    v_entered pg_catalog.text := coalesce(pg_catalog.current_setting('fencing_guard.entered', true), '');
+    v_unused  pg_catalog.text;
+BEGIN
+    IF pg_catalog.strpos(v_entered, v_entry) OPERATOR(pg_catalog.>) 0
+        OR (pg_catalog.current_setting('transaction_read_only') OPERATOR(pg_catalog.=) 'on'
+            AND pg_catalog.pg_current_xact_id_if_assigned() IS NULL)
+    THEN
+        RETURN;
+    END IF;
+    IF current_user OPERATOR(pg_catalog.<>) session_user
+        AND guard_schema.fencing_guard_needs_login('{SELECT,INSERT,UPDATE}'::pg_catalog.text[])
+    THEN
+        PERFORM guard_schema.fencing_guard_enter_as_login(p_resource, p_token, p_holder);
+        RETURN;
+    END IF;
+    IF pg_catalog.current_setting('tcp_keepalives_idle') OPERATOR(pg_catalog.<>) '30' THEN
+        v_unused := guard_schema.fencing_guard_probe_client();
+    END IF;
+    -- the gate comes second: whoever closes it later finds the key taken
+    IF NOT (pg_catalog.pg_try_advisory_xact_lock_shared(guard_schema.fencing_guard_key(p_resource))
+        AND pg_catalog.pg_try_advisory_lock_shared(guard_schema.fencing_guard_key(''))
+        AND pg_catalog.pg_advisory_unlock_shared(guard_schema.fencing_guard_key('')))
+    THEN
+        PERFORM guard_schema.fencing_guard_await_entry(p_resource, p_token);
+    END IF;
+    -- above READ COMMITTED, the snapshot is older than the lock
+    IF pg_catalog.current_setting('transaction_isolation') OPERATOR(pg_catalog.<>) 'read committed' THEN
+        PERFORM guard_schema.fencing_guard_require_fresh(p_resource);
+    END IF;
+    PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
+        AND fence.token OPERATOR(pg_catalog.=) p_token AND fence.holder OPERATOR(pg_catalog.=) p_holder;
+    IF NOT FOUND THEN
+        PERFORM guard_schema.fencing_guard_explain_refusal(p_resource, p_token, p_holder);
+    END IF;
+    v_unused := pg_catalog.set_config('fencing_guard.entered', pg_catalog.textcat(v_entered, v_entry), true);
+END
+$guard$;
+
+-- Extends fencing_guard3_enter, and does its usual case more cheaply. An entry keeps later holders out only through two
+-- triggers, so each call demands them, also the one before the commit. The note of the entry ends with their versions.
+-- If a trigger has been changed since, a fence may have risen unseen, and the token is checked again. An old snapshot
+-- shows such a change only as an xmax, so that version is null. The planner's setting keeps the search on the index:
+-- a scan of a small catalogue looks cheaper, but reads the triggers of all tables and foreign keys.
+CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_enter_2(p_resource text, p_token bigint, p_holder text)
+LANGUAGE plpgsql SET enable_seqscan = off AS $guard$
+DECLARE
+    v_entered  pg_catalog.text := pg_catalog.current_setting('fencing_guard.entered', true);
+    v_versions pg_catalog.xid[];
+    v_note     pg_catalog.text;
+    v_unused   pg_catalog.text;
+BEGIN
+    -- each transaction prepares the expressions that it reaches, so the rare half of a condition has its own IF
+    IF pg_catalog.current_setting('transaction_read_only') OPERATOR(pg_catalog.=) 'on' THEN
+        IF pg_catalog.pg_current_xact_id_if_assigned() IS NULL THEN
+            RETURN;
+        END IF;
+    END IF;
+    v_versions := ARRAY(SELECT CASE WHEN xmax OPERATOR(pg_catalog.=) 0 THEN xmin END FROM pg_catalog.pg_trigger
+        WHERE tgrelid OPERATOR(pg_catalog.=) 'guard_schema.fencing_guard'::pg_catalog.regclass::pg_catalog.oid
+            AND tgname OPERATOR(pg_catalog.=) ANY ('{fencing_guard_vet,fencing_guard_exclude}'::pg_catalog.name[])
+            AND tgenabled OPERATOR(pg_catalog.=) ANY ('{A,O}'::pg_catalog."char"[]));
+    v_note := pg_catalog.concat(guard_schema.fencing_guard_entry(p_resource, p_token, p_holder), v_versions);
+    IF pg_catalog.strpos(v_entered, v_note) OPERATOR(pg_catalog.>) 0 THEN
+        IF v_versions[1] IS NOT NULL AND v_versions[2] IS NOT NULL THEN
+            RETURN;
+        END IF;
+    ELSIF pg_catalog.cardinality(v_versions) OPERATOR(pg_catalog.<) 2 THEN
+        -- clients report this code as an incomplete schema, and name the script as the remedy
+        RAISE undefined_function
+            USING MESSAGE = 'the trigger fencing_guard_vet or fencing_guard_exclude is disabled or missing';
+    END IF;
+    IF pg_catalog.current_setting('tcp_keepalives_idle')::pg_catalog.int4 OPERATOR(pg_catalog.>) 30 THEN
+        v_unused := pg_catalog.set_config('tcp_keepalives_idle', '30', true);
+        v_unused := pg_catalog.set_config('tcp_keepalives_interval', '10', true);
+    END IF;
+    IF current_user OPERATOR(pg_catalog.=) session_user
+        AND pg_catalog.current_setting('transaction_isolation') OPERATOR(pg_catalog.=) 'read committed'
+        AND pg_catalog.pg_try_advisory_xact_lock_shared(guard_schema.fencing_guard_key(p_resource))
+        AND pg_catalog.pg_try_advisory_lock_shared(guard_schema.fencing_guard_key(''))
+        AND pg_catalog.pg_advisory_unlock_shared(guard_schema.fencing_guard_key(''))
+    THEN
+        PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
+            AND fence.token OPERATOR(pg_catalog.=) p_token AND fence.holder OPERATOR(pg_catalog.=) p_holder;
+    END IF;
+    IF NOT FOUND THEN
+        -- it would return at once if it found an earlier note
+        v_unused := pg_catalog.set_config('fencing_guard.entered', '', true);
+        v_unused := guard_schema.fencing_guard_enter_prepared(p_resource, p_token, p_holder);
+    END IF;
+    v_unused := pg_catalog.set_config('fencing_guard.entered', pg_catalog.concat(v_entered, v_note), true);
+END
+$guard$;
+
+-- Gives the same bodies to functions. A CALL is cheaper in a plain text, because it needs no plan. A prepared SELECT is
+-- cheaper still, because the server keeps its plan, but copies that of a prepared CALL for each run.
+DO $guard$
+DECLARE
+    v_version text;
+BEGIN
+    FOREACH v_version IN ARRAY ARRAY['', '_2'] LOOP
+        EXECUTE (SELECT format('CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enter_prepared%s('
+                || 'p_resource text, p_token bigint, p_holder text) RETURNS void LANGUAGE plpgsql %s AS %L',
+                v_version, 'SET ' || proconfig[1], prosrc)
+            FROM pg_proc
+            WHERE oid = format('guard_schema.fencing_guard3_enter%s(text, bigint, text)', v_version)::regprocedure);
+    END LOOP;
+END
+$guard$;
+
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enter_as_login(p_resource text, p_token bigint, p_holder text)
+RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET role = 'none' AS $guard$
+BEGIN
+    CALL guard_schema.fencing_guard3_enter(p_resource, p_token, p_holder);
+END
+$guard$;
+
+-- Undoes fencing_guard_enter_session for one resource, and does nothing if the session has not entered it. The setting
+-- cannot tell that, because a rollback undoes it and keeps the lock. pg_locks also shows the entry of a transaction,
+-- for which the unlock only warns.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_leave_session(p_resource text) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = error AS $guard$
+DECLARE
+    v_key bigint := guard_schema.fencing_guard_key(p_resource);
+BEGIN
+    PERFORM set_config('fencing_guard.entered_session', regexp_replace(entries, ' [^ ]+:' || v_key || ' ', ''), false)
+    FROM current_setting('fencing_guard.entered_session', true) AS entries WHERE entries <> '';
+    PERFORM FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid() AND objsubid = 1
+        AND (classid::bigint << 32 | objid::bigint) = v_key;
+    IF FOUND THEN
+        PERFORM pg_advisory_unlock_shared(v_key);
+    END IF;
+END
+$guard$;
+
+-- Enters a resource until fencing_guard_leave_session, for a procedure that commits. The caller passes the process id
+-- that the server gave it at login. Another id means that a pooler may hand the session to other clients, so the
+-- function then does nothing and returns false.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enter_session(
+    p_resource text, p_token bigint, p_holder text, p_pid integer
+) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_entry text := guard_schema.fencing_guard_entry(p_resource, p_token, p_holder);
+BEGIN
+    IF p_pid IS DISTINCT FROM pg_backend_pid() THEN
+        RETURN false;
+    END IF;
+    IF current_setting('transaction_read_only') = 'on' THEN
+        RAISE EXCEPTION 'a session cannot enter resource "%" in a read-only transaction', p_resource
+            USING ERRCODE = 'read_only_sql_transaction';
+    END IF;
+    -- the server counts the locks of a session, and one leave must undo any number of entries
+    PERFORM guard_schema.fencing_guard_leave_session(p_resource);
+    CALL guard_schema.fencing_guard3_enter(p_resource, p_token, p_holder);
+    PERFORM pg_advisory_lock_shared(guard_schema.fencing_guard_key(p_resource));
+    PERFORM set_config('fencing_guard.entered_session',
+        concat(current_setting('fencing_guard.entered_session', true), v_entry), false);
+    RETURN true;
+END
+$guard$;
+
+-- Differs from fencing_guard_enter_session only in its entry, which demands the triggers. A client cannot send that
+-- entry beforehand, because the leave would then write a warning to the server's log for each call.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enter_session_2(
+    p_resource text, p_token bigint, p_holder text, p_pid integer
+) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+DECLARE
+    v_entry text := guard_schema.fencing_guard_entry(p_resource, p_token, p_holder);
+BEGIN
+    IF p_pid IS DISTINCT FROM pg_backend_pid() THEN
+        RETURN false;
+    END IF;
+    IF current_setting('transaction_read_only') = 'on' THEN
+        RAISE EXCEPTION 'a session cannot enter resource "%" in a read-only transaction', p_resource
+            USING ERRCODE = 'read_only_sql_transaction';
+    END IF;
+    -- the server counts the locks of a session, and one leave must undo any number of entries
+    PERFORM guard_schema.fencing_guard_leave_session(p_resource);
+    CALL guard_schema.fencing_guard3_enter_2(p_resource, p_token, p_holder);
+    PERFORM pg_advisory_lock_shared(guard_schema.fencing_guard_key(p_resource));
+    PERFORM set_config('fencing_guard.entered_session',
+        concat(current_setting('fencing_guard.entered_session', true), v_entry), false);
+    RETURN true;
+END
+$guard$;
