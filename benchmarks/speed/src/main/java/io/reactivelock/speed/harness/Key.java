@@ -10,21 +10,27 @@ public enum Key {
     SALE_REACTOR_LONE("Sale with Reactor, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
     SALE_REACTOR_ITEMS("Sale with Reactor, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 1),
     SALE_REACTOR_HOT("Sale with Reactor, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1.4),
+    SALE_REACTOR_NEW_NAMES("Sale with Reactor, new names: throughput relative to Redisson", Goal.STATED, 0),
     SALE_VERTX_LONE("Sale with Vert.x, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
     SALE_VERTX_ITEMS("Sale with Vert.x, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 1),
     SALE_VERTX_HOT("Sale with Vert.x, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1.4),
+    SALE_VERTX_NEW_NAMES("Sale with Vert.x, new names: throughput relative to Redisson", Goal.STATED, 0),
     SALE_SPRING_LONE("Sale with `@Locked`, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 0.7),
     SALE_SPRING_ITEMS("Sale with `@Locked`, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 0.75),
     SALE_SPRING_HOT("Sale with `@Locked`, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
+    SALE_SPRING_NEW_NAMES("Sale with `@Locked`, new names: throughput relative to Redisson", Goal.STATED, 0),
     SALE_JPA_LONE("Sale with JPA, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 0.7),
     SALE_JPA_ITEMS("Sale with JPA, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 0.75),
     SALE_JPA_HOT("Sale with JPA, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
+    SALE_JPA_NEW_NAMES("Sale with JPA, new names: throughput relative to Redisson", Goal.STATED, 0),
     SALE_SAME_DATABASE_LONE(
             "Sale with locks in PostgreSQL, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
     SALE_SAME_DATABASE_ITEMS(
             "Sale with locks in PostgreSQL, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
     SALE_SAME_DATABASE_HOT(
             "Sale with locks in PostgreSQL, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1),
+    SALE_SAME_DATABASE_NEW_NAMES(
+            "Sale with locks in PostgreSQL, new names: throughput relative to Redisson", Goal.STATED, 0),
     SALE_DELAYED_ROUND_TRIP("Sale with network delay: milliseconds of a round trip to PostgreSQL", Goal.STATED, 0),
     SALE_POSTGRES_ROUND_TRIPS("Sale with Reactor: round trips to PostgreSQL", Goal.STATED, 0),
     SALE_REDIS_ROUND_TRIPS("Sale with Reactor: round trips to Redis", Goal.STATED, 0),
@@ -53,6 +59,8 @@ public enum Key {
             "The starter's default on PostgreSQL, 16 on one item: sales relative to Spring Integration",
             Goal.AT_LEAST,
             1),
+    RIVALS_POSTGRESQL_STARTER_NEW_NAMES(
+            "The starter's default on PostgreSQL, new names: sales relative to Spring Integration", Goal.STATED, 0),
     RIVALS_POSTGRESQL_JDBC_LONE(
             "Locks in Redis, fence in PostgreSQL, 1 in flight: sales relative to a fence by hand", Goal.AT_LEAST, 0.9),
     RIVALS_POSTGRESQL_JDBC_ITEMS(
@@ -61,18 +69,24 @@ public enum Key {
             "Locks in Redis, fence in PostgreSQL, 16 on one item: sales relative to a fence by hand",
             Goal.AT_LEAST,
             0.9),
+    RIVALS_POSTGRESQL_JDBC_NEW_NAMES(
+            "Locks in Redis, fence in PostgreSQL, new names: sales relative to a fence by hand", Goal.STATED, 0),
     RIVALS_MARIADB_STARTER_LONE(
             "The starter's default on MariaDB, 1 in flight: sales relative to Spring Integration", Goal.AT_LEAST, 0.8),
     RIVALS_MARIADB_STARTER_ITEMS(
             "The starter's default on MariaDB, 16 items: sales relative to Spring Integration", Goal.AT_LEAST, 0.8),
     RIVALS_MARIADB_STARTER_HOT(
             "The starter's default on MariaDB, 16 on one item: sales relative to Spring Integration", Goal.AT_LEAST, 1),
+    RIVALS_MARIADB_STARTER_NEW_NAMES(
+            "The starter's default on MariaDB, new names: sales relative to Spring Integration", Goal.STATED, 0),
     RIVALS_MARIADB_JDBC_LONE(
             "Locks in Redis, fence in MariaDB, 1 in flight: sales relative to a fence by hand", Goal.AT_LEAST, 0.75),
     RIVALS_MARIADB_JDBC_ITEMS(
             "Locks in Redis, fence in MariaDB, 16 items: sales relative to a fence by hand", Goal.AT_LEAST, 0.75),
     RIVALS_MARIADB_JDBC_HOT(
             "Locks in Redis, fence in MariaDB, 16 on one item: sales relative to a fence by hand", Goal.AT_LEAST, 0.75),
+    RIVALS_MARIADB_JDBC_NEW_NAMES(
+            "Locks in Redis, fence in MariaDB, new names: sales relative to a fence by hand", Goal.STATED, 0),
     FREE1_VS_BARE("Uncontended lock, 1 in flight: throughput relative to bare Lettuce", Goal.AT_LEAST, 0.9),
     FREE1_VS_REDISSON("Uncontended lock, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 1.6),
     FREE64_VS_BARE("Uncontended lock, 64 in flight: throughput relative to bare Lettuce", Goal.AT_LEAST, 2.0),

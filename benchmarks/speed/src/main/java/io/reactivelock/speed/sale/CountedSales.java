@@ -7,6 +7,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.logging.LogManager;
+import java.util.stream.Stream;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 
@@ -14,7 +15,8 @@ import org.springframework.jdbc.datasource.SingleConnectionDataSource;
  * A program that runs the sales of each form while {@code benchmarks/speed/instructions} counts the database's
  * instructions. Before and after the measured sales, it sets a mark, where callgrind writes its count: each session of
  * PostgreSQL logs its memory contexts, and MySQL lists its privileges. For each form, the program prints the number of
- * sales, the ids of the sessions, and the titles of the form and its baseline.
+ * sales, the ids of the sessions, and the titles of the form and its baseline. It then repeats this with a
+ * new lock name for each sale.
  */
 public final class CountedSales {
     /** Long enough that the drivers have prepared their statements, and the server has chosen its generic plans. */
@@ -41,40 +43,56 @@ public final class CountedSales {
         try (RedisServer redis = RedisServer.start()) {
             Servers servers = new Servers(product, args[1], redis.uri());
             Items.createSchema(servers);
-            for (SaleForm form : named.isEmpty() ? product.forms() : SaleForm.withBaselines(named)) {
-                if (product == Product.POSTGRESQL) {
-                    measureOnPostgres(form, servers);
-                } else {
-                    measureOnMySql(form, servers);
-                }
-            }
+            List<SaleForm> forms = SaleForm.withBaselines(named.isEmpty() ? defaultForms(product) : named);
+            forms.forEach(form -> measure(form, Load.IN_TURN, servers));
+            // New names come last, because they grow the tables. A baseline's database never sees a lock name.
+            forms.stream()
+                    .filter(form -> form != form.baseline() && form.bears(Load.NEW_NAMES_IN_TURN))
+                    .forEach(form -> measure(form, Load.NEW_NAMES_IN_TURN, servers));
         }
     }
 
-    private static void measureOnPostgres(SaleForm form, Servers servers) {
+    private static List<SaleForm> defaultForms(Product product) {
+        return product == Product.POSTGRESQL
+                ? Stream.concat(product.forms().stream(), Stream.of(SaleForm.STARTER))
+                        .toList()
+                : product.forms();
+    }
+
+    private static void measure(SaleForm form, Load load, Servers servers) {
+        if (servers.product() == Product.POSTGRESQL) {
+            measureOnPostgres(form, load, servers);
+        } else {
+            measureOnMySql(form, load, servers);
+        }
+    }
+
+    private static void measureOnPostgres(SaleForm form, Load load, Servers servers) {
         // The free space in a row's page decides how many old versions each statement visits.
         servers.jdbc().execute(Items.WITHOUT_TRIGGERS + "TRUNCATE item, fencing_guard");
-        measure(form, servers, SALES, () -> markSessions(servers));
+        sellBetweenMarks(form, load, servers, SALES, () -> markSessions(servers));
     }
 
     /** One connection sets both marks, because the count includes each session, and so would include a login. */
-    private static void measureOnMySql(SaleForm form, Servers servers) {
+    private static void measureOnMySql(SaleForm form, Load load, Servers servers) {
         servers.jdbc().execute((Connection connection) -> {
             JdbcTemplate marker = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
-            measure(form, servers, SALES_ON_MYSQL, () -> markServer(marker));
+            sellBetweenMarks(form, load, servers, SALES_ON_MYSQL, () -> markServer(marker));
             return form;
         });
     }
 
-    private static void measure(SaleForm form, Servers servers, int sales, Supplier<List<Integer>> mark) {
+    private static void sellBetweenMarks(
+            SaleForm form, Load load, Servers servers, int sales, Supplier<List<Integer>> mark) {
         try (Shop shop = new Shop(form, servers)) {
-            shop.sell(Load.IN_TURN, WARM_UP);
+            shop.sell(load, WARM_UP);
             List<Integer> sessions = mark.get();
-            shop.sell(Load.IN_TURN, sales);
+            shop.sell(load, sales);
             if (!mark.get().equals(sessions)) {
                 throw new BenchmarkException(form + " opened or closed a connection during the count.");
             }
-            System.out.println("measured " + sales + " " + sessions + " " + form.title() + " / "
+            String title = form.title() + (load == Load.NEW_NAMES_IN_TURN ? ", new names" : "");
+            System.out.println("measured " + sales + " " + sessions + " " + title + " / "
                     + form.baseline().title());
         }
     }

@@ -2,15 +2,14 @@ package io.reactivelock.speed.sale;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
-import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.speed.subject.JdbcRivals;
-import io.reactivelock.speed.subject.Subject;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -24,7 +23,9 @@ final class Items {
     static final String WITHOUT_TRIGGERS = "SET session_replication_role = replica; ";
 
     private static final long INITIAL_STOCK = 1_000_000_000;
+    private static final long NAMES_PER_SHOP = 100_000_000;
 
+    private final AtomicLong newNames = new AtomicLong();
     private final JdbcTemplate jdbc;
     private final ItemTable table;
     private final List<Integer> ids;
@@ -74,12 +75,9 @@ final class Items {
         }
     }
 
-    static String lockName(int item) {
-        return "item:" + item;
-    }
-
-    static LockRequest request(int item) {
-        return LockRequest.of(lockName(item)).leaseTime(Subject.LEASE_TIME).waitTime(Subject.WAIT_TIME);
+    /** Returns an order for an item, with a lock name that no shop has used before. */
+    Order withNewName(int item) {
+        return new Order(item, ids.get(0) * NAMES_PER_SHOP + newNames.incrementAndGet());
     }
 
     List<Integer> ids() {

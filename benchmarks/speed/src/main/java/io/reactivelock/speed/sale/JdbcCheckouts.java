@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.IntConsumer;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockConfiguration;
 import net.javacrumbs.shedlock.core.LockProvider;
@@ -42,8 +42,8 @@ final class JdbcCheckouts {
         HikariDataSource pool = servers.jdbcPool();
         JdbcSale sale = new JdbcSale(pool);
         RedissonClient redisson = Redisson.client(servers.redis(), Subject.LEASE_TIME);
-        IntConsumer locked =
-                item -> ThreadCheckout.locked(redisson.getLock(Items.lockName(item)), () -> sale.sell(item));
+        Consumer<Order> locked =
+                order -> ThreadCheckout.locked(redisson.getLock(order.lockName()), () -> sale.sell(order));
         return new ThreadCheckout(locked, () -> {
             redisson.shutdown();
             pool.close();
@@ -55,11 +55,11 @@ final class JdbcCheckouts {
         HikariDataSource pool = servers.jdbcPool();
         JdbcSale sale = new JdbcSale(pool);
         RedissonClient redisson = Redisson.client(servers.redis(), Subject.LEASE_TIME);
-        IntConsumer locked = item -> {
-            RFencedLock lock = redisson.getFencedLock(Items.lockName(item));
+        Consumer<Order> locked = order -> {
+            RFencedLock lock = redisson.getFencedLock(order.lockName());
             long token = lock.lockAndGetToken();
             try {
-                sale.sell(item, OptionalLong.of(token));
+                sale.sell(order, OptionalLong.of(token));
             } finally {
                 lock.unlock();
             }
@@ -75,7 +75,7 @@ final class JdbcCheckouts {
         JdbcSale sale = new JdbcSale(JdbcFencingGuard.create(pool).dataSource());
         LockClient client = LockClient.create(RedisLockBackend.create(servers.redis()));
         BlockingLockClient locks = BlockingLockClient.create(client);
-        return new ThreadCheckout(item -> locks.runWithLock(Items.request(item), lease -> sale.sell(item)), () -> {
+        return new ThreadCheckout(order -> locks.runWithLock(order.request(), lease -> sale.sell(order)), () -> {
             client.close().block();
             pool.close();
         });
@@ -86,8 +86,7 @@ final class JdbcCheckouts {
         JdbcSale sale = new JdbcSale(pool);
         JdbcLockRegistry registry = JdbcRivals.springIntegration(pool);
         return new ThreadCheckout(
-                item -> ThreadCheckout.locked(registry.obtain(Items.lockName(item)), () -> sale.sell(item)),
-                pool::close);
+                order -> ThreadCheckout.locked(registry.obtain(order.lockName()), () -> sale.sell(order)), pool::close);
     }
 
     /** The auto-configuration wires the locks and the fence, so that this setup cannot differ from the default. */
@@ -96,17 +95,18 @@ final class JdbcCheckouts {
         context.registerBean("dataSource", HikariDataSource.class, servers::jdbcPool);
         context.register(Application.class, Sales.class);
         context.refresh();
-        return new ThreadCheckout(context.getBean(Sales.class)::sell, context::close);
+        Sales sales = context.getBean(Sales.class);
+        return new ThreadCheckout(order -> sales.sell(order, order.lockId()), context::close);
     }
 
     static Checkout shedLock(Servers servers) {
         HikariDataSource pool = servers.jdbcPool();
         JdbcSale sale = new JdbcSale(pool);
         LockProvider locks = JdbcRivals.shedLock(pool);
-        IntConsumer locked = item -> {
-            SimpleLock lock = lock(locks, Items.lockName(item));
+        Consumer<Order> locked = order -> {
+            SimpleLock lock = lock(locks, order.lockName());
             try {
-                sale.sell(item);
+                sale.sell(order);
             } finally {
                 lock.unlock();
             }
@@ -137,9 +137,9 @@ final class JdbcCheckouts {
         }
 
         /** Waits as long as the other forms do. */
-        @Locked(name = "item:#{#item}", waitTime = "2m")
-        public void sell(int item) {
-            sale.sell(item);
+        @Locked(name = "item:#{#lockId}", waitTime = "2m")
+        public void sell(Order order, long lockId) {
+            sale.sell(order);
         }
     }
 }

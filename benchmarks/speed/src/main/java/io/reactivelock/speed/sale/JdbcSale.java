@@ -11,26 +11,38 @@ import javax.sql.DataSource;
 /** The transaction of a sale in plain JDBC. It writes the stock that it has read, so a broken lock loses sales. */
 record JdbcSale(DataSource pool) {
     /** The table of a fence that the application checks by hand. */
-    static final String OWN_FENCE = "CREATE TABLE own_fence (id int PRIMARY KEY, token bigint NOT NULL)";
+    static final String OWN_FENCE = "CREATE TABLE own_fence (id bigint PRIMARY KEY, token bigint NOT NULL)";
 
     static final String ADD_OWN_FENCES =
             "INSERT INTO own_fence SELECT id, 0 FROM item WHERE id NOT IN (SELECT id FROM own_fence)";
 
-    void sell(int item) {
-        sell(item, OptionalLong.empty());
+    void sell(Order order) {
+        sell(order, OptionalLong.empty());
     }
 
     /** Sells an item. With a token, the transaction first checks the fence by hand. */
-    void sell(int item, OptionalLong token) {
+    void sell(Order order, OptionalLong token) {
+        int item = order.item();
         try (Connection connection = pool.getConnection()) {
             connection.setAutoCommit(false);
-            if (token.isPresent()) {
+            if (token.isPresent() && order.hasNewName()) {
+                insertFence(connection, order.lockId(), token.getAsLong());
+            } else if (token.isPresent()) {
                 fence(connection, item, token.getAsLong());
             }
             write(connection, item, stock(connection, item) - 1);
             connection.commit();
         } catch (SQLException e) {
             throw new BenchmarkException("The sale of item " + item + " failed: " + e, e);
+        }
+    }
+
+    /** Stores the first token of a lock name. An application would need an upsert, which costs at least as much. */
+    private static void insertFence(Connection connection, long lockId, long token) throws SQLException {
+        try (PreparedStatement insert = connection.prepareStatement("INSERT INTO own_fence VALUES (?, ?)")) {
+            insert.setLong(1, lockId);
+            insert.setLong(2, token);
+            insert.executeUpdate();
         }
     }
 

@@ -13,14 +13,14 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import jakarta.persistence.PersistenceConfiguration;
 import jakarta.persistence.Table;
-import java.util.function.IntConsumer;
+import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.redisson.api.RedissonClient;
 
 /** Sales with Hibernate on JDBC. */
 final class JpaCheckout {
     private interface Locks {
-        void runLocked(int item, Runnable work);
+        void runLocked(Order order, Runnable work);
     }
 
     @Entity
@@ -39,8 +39,8 @@ final class JpaCheckout {
                 .managedClass(Item.class)
                 .property("jakarta.persistence.nonJtaDataSource", source)
                 .createEntityManagerFactory();
-        IntConsumer sale = item -> locks.runLocked(
-                item, () -> entities.runInTransaction(manager -> manager.find(Item.class, item).stock--));
+        Consumer<Order> sale = order -> locks.runLocked(
+                order, () -> entities.runInTransaction(manager -> manager.find(Item.class, order.item()).stock--));
         return new ThreadCheckout(sale, () -> {
             entities.close();
             closeClients.run();
@@ -50,7 +50,7 @@ final class JpaCheckout {
     static Checkout redisson(Servers servers) {
         HikariDataSource pool = servers.jdbcPool();
         RedissonClient redisson = Redisson.client(servers.redis(), Subject.LEASE_TIME);
-        Locks locks = (item, work) -> ThreadCheckout.locked(redisson.getLock(Items.lockName(item)), work);
+        Locks locks = (order, work) -> ThreadCheckout.locked(redisson.getLock(order.lockName()), work);
         return on(pool, locks, () -> {
             redisson.shutdown();
             pool.close();
@@ -73,7 +73,7 @@ final class JpaCheckout {
 
     private static Checkout guarded(
             HikariDataSource pool, JdbcFencingGuard guard, LockClient client, BlockingLockClient blocking) {
-        Locks locks = (item, work) -> blocking.runWithLock(Items.request(item), lease -> work.run());
+        Locks locks = (order, work) -> blocking.runWithLock(order.request(), lease -> work.run());
         return on(guard.dataSource(), locks, () -> {
             client.close().block();
             pool.close();

@@ -4,6 +4,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 
 /** The buyers of a shop. Each buyer starts its next sale when the previous one has ended. */
 enum Load {
@@ -11,11 +12,17 @@ enum Load {
     ITEMS("16 items"),
     HOT("16 on one item"),
 
+    /** Like {@link #ITEMS}, but each sale locks a new name, as an application does that locks order IDs. */
+    NEW_NAMES("new names"),
+
     /** One buyer takes the items in turn. Counts use this load, because no batch then depends on the timing. */
-    IN_TURN("16 items in turn");
+    IN_TURN("16 items in turn"),
+
+    /** Like {@link #IN_TURN}, but each sale locks a new name. */
+    NEW_NAMES_IN_TURN("new names in turn");
 
     /** The loads whose rates are measured. */
-    static final List<Load> TIMED = List.of(LONE, ITEMS, HOT);
+    static final List<Load> TIMED = List.of(LONE, ITEMS, HOT, NEW_NAMES);
 
     private final String title;
 
@@ -27,18 +34,25 @@ enum Load {
         return title;
     }
 
-    /** Returns the buyers, each of which supplies the item of its next sale. */
-    List<IntSupplier> buyers(List<Integer> items) {
+    /** Returns the buyers, each of which supplies the order of its next sale. */
+    List<Supplier<Order>> buyers(Items items) {
+        List<Integer> ids = items.ids();
         AtomicInteger sales = new AtomicInteger();
+        IntSupplier nextItem = () -> ids.get(sales.getAndIncrement() % ids.size());
         return switch (this) {
-            case LONE -> List.of(buyerOf(items.get(0)));
-            case ITEMS -> items.stream().map(Load::buyerOf).toList();
-            case HOT -> Collections.nCopies(items.size(), buyerOf(items.get(0)));
-            case IN_TURN -> List.<IntSupplier>of(() -> items.get(sales.getAndIncrement() % items.size()));
+            case LONE -> List.of(buyerOf(ids.get(0)));
+            case ITEMS -> ids.stream().map(Load::buyerOf).toList();
+            case HOT -> Collections.nCopies(ids.size(), buyerOf(ids.get(0)));
+            case NEW_NAMES ->
+                ids.stream()
+                        .<Supplier<Order>>map(item -> () -> items.withNewName(item))
+                        .toList();
+            case IN_TURN -> List.<Supplier<Order>>of(() -> Order.of(nextItem.getAsInt()));
+            case NEW_NAMES_IN_TURN -> List.<Supplier<Order>>of(() -> items.withNewName(nextItem.getAsInt()));
         };
     }
 
-    private static IntSupplier buyerOf(int item) {
-        return () -> item;
+    private static Supplier<Order> buyerOf(int item) {
+        return () -> Order.of(item);
     }
 }

@@ -13,8 +13,8 @@ import io.reactivelock.speed.subject.Subject;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntFunction;
-import java.util.function.IntSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -25,19 +25,20 @@ import reactor.core.publisher.Mono;
  * @param sale sells an item, and emits one value as its confirmation
  * @param closeLocks closes the lock client
  */
-record ReactorCheckout(ConnectionPool pool, IntFunction<Mono<?>> sale, Runnable closeLocks) implements Checkout {
+record ReactorCheckout(ConnectionPool pool, Function<Order, Mono<?>> sale, Runnable closeLocks) implements Checkout {
     static Checkout redisson(Servers servers) {
         ConnectionPool pool = servers.r2dbcPool();
         ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
         MeasuredLock locks = Subject.REDISSON.open(servers.redis(), Subject.LEASE_TIME);
-        return new ReactorCheckout(pool, item -> locked(locks, item, transaction(pool, sql, item)), locks::close);
+        return new ReactorCheckout(
+                pool, order -> locked(locks, order, transaction(pool, sql, order.item())), locks::close);
     }
 
     static Checkout unfenced(Servers servers) {
         ConnectionPool pool = servers.r2dbcPool();
         ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
         LockClient locks = inRedis(servers);
-        return of(pool, locks, item -> locks.withLock(Items.request(item), lease -> transaction(pool, sql, item)));
+        return of(pool, locks, order -> locks.withLock(order.request(), lease -> transaction(pool, sql, order.item())));
     }
 
     static Checkout twoCalls(Servers servers) {
@@ -48,7 +49,8 @@ record ReactorCheckout(ConnectionPool pool, IntFunction<Mono<?>> sale, Runnable 
         return of(
                 pool,
                 locks,
-                item -> guard.withLock(locks, Items.request(item), lease -> guard.write(tx -> sell(tx, sql, item))));
+                order -> guard.withLock(
+                        locks, order.request(), lease -> guard.write(tx -> sell(tx, sql, order.item()))));
     }
 
     static Checkout lockAndWrite(Servers servers) {
@@ -66,10 +68,10 @@ record ReactorCheckout(ConnectionPool pool, IntFunction<Mono<?>> sale, Runnable 
     private static Checkout oneCall(Servers servers, ConnectionPool pool, LockClient locks) {
         ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
         R2dbcFencingGuard guard = servers.product().guard(pool);
-        return of(pool, locks, item -> guard.lockAndWrite(locks, Items.request(item), tx -> sell(tx, sql, item)));
+        return of(pool, locks, order -> guard.lockAndWrite(locks, order.request(), tx -> sell(tx, sql, order.item())));
     }
 
-    private static Checkout of(ConnectionPool pool, LockClient locks, IntFunction<Mono<?>> sale) {
+    private static Checkout of(ConnectionPool pool, LockClient locks, Function<Order, Mono<?>> sale) {
         return new ReactorCheckout(pool, sale, () -> locks.close().block());
     }
 
@@ -77,8 +79,8 @@ record ReactorCheckout(ConnectionPool pool, IntFunction<Mono<?>> sale, Runnable 
         return LockClient.create(RedisLockBackend.create(servers.redis()));
     }
 
-    static Mono<Long> locked(MeasuredLock locks, int item, Mono<Long> work) {
-        return Mono.usingWhen(locks.acquire(Items.lockName(item)), held -> work, HeldLock::release);
+    static Mono<Long> locked(MeasuredLock locks, Order order, Mono<Long> work) {
+        return Mono.usingWhen(locks.acquire(order.lockName()), held -> work, HeldLock::release);
     }
 
     private static Mono<Long> transaction(ConnectionPool pool, ItemTable.Sql sql, int item) {
@@ -103,10 +105,10 @@ record ReactorCheckout(ConnectionPool pool, IntFunction<Mono<?>> sale, Runnable 
     }
 
     @Override
-    public long sell(List<IntSupplier> buyers, BooleanSupplier another) {
+    public long sell(List<Supplier<Order>> buyers, BooleanSupplier another) {
         return Objects.requireNonNull(Flux.fromIterable(buyers)
                 .filter(buyer -> another.getAsBoolean())
-                .flatMap(buyer -> Mono.defer(() -> sale.apply(buyer.getAsInt())).repeat(another))
+                .flatMap(buyer -> Mono.defer(() -> sale.apply(buyer.get())).repeat(another))
                 .count()
                 .block());
     }

@@ -63,9 +63,16 @@ public enum SaleForm {
         };
     }
 
-    /** Tells whether the form can run a load. Buyers of one item need a lock for which they can wait. */
+    /**
+     * Tells whether the form can run a load. Buyers of one item need a lock for which they can wait, and the enforced
+     * table accepts only the lock that is named after the row.
+     */
     boolean bears(Load load) {
-        return load != Load.HOT || (this != NO_LOCK && this != SHEDLOCK);
+        return switch (load) {
+            case HOT -> this != NO_LOCK && this != SHEDLOCK;
+            case NEW_NAMES, NEW_NAMES_IN_TURN -> this != ENFORCED;
+            case LONE, ITEMS, IN_TURN -> true;
+        };
     }
 
     /** Returns our blocking setups and their rivals. Each setup follows its closest rival. */

@@ -12,6 +12,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.Stream;
 import tools.jackson.databind.json.JsonMapper;
 
 /** The program in a {@link SaleJvm}. It keeps the shops of all forms, and answers one request for each line. */
@@ -33,9 +34,7 @@ final class SaleProgram {
                 program.shops(route).put(form, shop);
                 shop.sell(Load.LONE, 1);
                 shop.sell(Load.ITEMS, 6 * Items.COUNT);
-                if (shop.bears(Load.HOT)) {
-                    shop.sell(Load.HOT, Items.COUNT);
-                }
+                Stream.of(Load.HOT, Load.NEW_NAMES).filter(shop::bears).forEach(load -> shop.sell(load, Items.COUNT));
             }));
             return true;
         }

@@ -123,7 +123,7 @@ public final class SaleQuestion implements Question {
         QuestionResult.Builder answer = new QuestionResult.Builder(this);
         run.notes(bench.plan().sale().warmUpLimit()).forEach(answer::note);
         for (Load load : Load.TIMED) {
-            product.forms().forEach(form -> rates.report(form, load, answer));
+            product.forms().stream().filter(form -> form.bears(load)).forEach(form -> rates.report(form, load, answer));
             formsWithKeys()
                     .forEach(form ->
                             answer.value(key(form, load), Ratios.median(rates.ratios(form, form.baseline(), load))));

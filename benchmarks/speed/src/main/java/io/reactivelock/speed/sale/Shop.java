@@ -42,7 +42,7 @@ final class Shop implements AutoCloseable {
      */
     long sellUpTo(Load load, int sales, Stopwatch watch, Duration limit) {
         AtomicInteger asked = new AtomicInteger();
-        long sold = checkout.sell(load.buyers(items.ids()), () -> {
+        long sold = checkout.sell(load.buyers(items), () -> {
             int earlier = asked.getAndIncrement();
             return earlier < (watch.isWithin(limit) ? sales : 1);
         });

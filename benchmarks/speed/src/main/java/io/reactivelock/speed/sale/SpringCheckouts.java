@@ -31,10 +31,11 @@ final class SpringCheckouts {
         AnnotationConfigApplicationContext context = context(pool, ItemTable.PLAIN.sql(servers.product()));
         context.refresh();
         Sales sales = context.getBean(Sales.class);
-        return new ReactorCheckout(pool, item -> ReactorCheckout.locked(locks, item, sales.sell(item)), () -> {
-            locks.close();
-            context.close();
-        });
+        return new ReactorCheckout(
+                pool, order -> ReactorCheckout.locked(locks, order, sales.sell(order.item())), () -> {
+                    locks.close();
+                    context.close();
+                });
     }
 
     static Checkout locked(Servers servers) {
@@ -56,7 +57,7 @@ final class SpringCheckouts {
                 LockedAutoConfiguration.class);
         context.refresh();
         Sales sales = context.getBean(Sales.class);
-        return new ReactorCheckout(pool, sales::lockAndSell, context::close);
+        return new ReactorCheckout(pool, order -> sales.lockAndSell(order.item(), order.lockId()), context::close);
     }
 
     private static AnnotationConfigApplicationContext context(ConnectionPool pool, ItemTable.Sql sql) {
@@ -92,9 +93,9 @@ final class SpringCheckouts {
         }
 
         /** Waits as long as the other forms do. */
-        @Locked(name = "item:#{#item}", waitTime = "2m", fenced = Locked.Fencing.TRUE)
+        @Locked(name = "item:#{#lockId}", waitTime = "2m", fenced = Locked.Fencing.TRUE)
         @Transactional
-        public Mono<Long> lockAndSell(int item) {
+        public Mono<Long> lockAndSell(int item, long lockId) {
             return sell(item);
         }
 

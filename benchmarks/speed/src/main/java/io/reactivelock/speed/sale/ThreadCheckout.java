@@ -6,20 +6,20 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.Lock;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntConsumer;
-import java.util.function.IntSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /** Blocking sales. Each buyer has a platform thread. */
 final class ThreadCheckout implements Checkout {
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final IntConsumer sale;
+    private final Consumer<Order> sale;
     private final Runnable closeClients;
 
     /**
      * @param sale sells one piece of an item, and returns when the sale is confirmed
      * @param closeClients closes the pool and the lock client
      */
-    ThreadCheckout(IntConsumer sale, Runnable closeClients) {
+    ThreadCheckout(Consumer<Order> sale, Runnable closeClients) {
         this.sale = sale;
         this.closeClients = closeClients;
     }
@@ -34,17 +34,17 @@ final class ThreadCheckout implements Checkout {
     }
 
     @Override
-    public long sell(List<IntSupplier> buyers, BooleanSupplier another) {
+    public long sell(List<Supplier<Order>> buyers, BooleanSupplier another) {
         List<CompletableFuture<Long>> ends = buyers.stream()
                 .map(buyer -> CompletableFuture.supplyAsync(() -> buy(buyer, another), threads))
                 .toList();
         return ends.stream().mapToLong(CompletableFuture::join).sum();
     }
 
-    private long buy(IntSupplier buyer, BooleanSupplier another) {
+    private long buy(Supplier<Order> buyer, BooleanSupplier another) {
         long confirmed = 0;
         while (another.getAsBoolean()) {
-            sale.accept(buyer.getAsInt());
+            sale.accept(buyer.get());
             confirmed++;
         }
         return confirmed;

@@ -20,8 +20,8 @@ import java.net.URI;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import java.util.function.IntFunction;
-import java.util.function.IntSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import org.redisson.api.RLock;
 import org.redisson.api.RedissonClient;
 
@@ -32,7 +32,7 @@ import org.redisson.api.RedissonClient;
  * @param sale sells an item
  * @param closeLocks closes the lock client
  */
-record VertxCheckout(Context context, IntFunction<Future<?>> sale, Runnable closeLocks) implements Checkout {
+record VertxCheckout(Context context, Function<Order, Future<?>> sale, Runnable closeLocks) implements Checkout {
     /** Each sale passes Redisson its own thread id, because all sales run on one thread. */
     static Checkout redisson(Servers servers) {
         Context context = Vertx.vertx().getOrCreateContext();
@@ -40,11 +40,11 @@ record VertxCheckout(Context context, IntFunction<Future<?>> sale, Runnable clos
         RedissonClient redisson = Redisson.client(servers.redis(), Subject.LEASE_TIME);
         ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
         AtomicLong threads = new AtomicLong();
-        IntFunction<Future<?>> sale = item -> {
-            RLock lock = redisson.getLock(Items.lockName(item));
+        Function<Order, Future<?>> sale = order -> {
+            RLock lock = redisson.getLock(order.lockName());
             long thread = threads.incrementAndGet();
             return Future.fromCompletionStage(lock.lockAsync(thread), context)
-                    .compose(held -> pool.withTransaction(tx -> sell(tx, sql, item))
+                    .compose(held -> pool.withTransaction(tx -> sell(tx, sql, order.item()))
                             .eventually(() -> Future.fromCompletionStage(lock.unlockAsync(thread), context)));
         };
         return new VertxCheckout(context, sale, redisson::shutdown);
@@ -61,7 +61,7 @@ record VertxCheckout(Context context, IntFunction<Future<?>> sale, Runnable clos
         ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
         return new VertxCheckout(
                 vertx.getOrCreateContext(),
-                item -> guard.lockAndWrite(locks, Items.request(item), tx -> sell(tx, sql, item)),
+                order -> guard.lockAndWrite(locks, order.request(), tx -> sell(tx, sql, order.item())),
                 () -> locks.close().await());
     }
 
@@ -82,7 +82,7 @@ record VertxCheckout(Context context, IntFunction<Future<?>> sale, Runnable clos
     }
 
     @Override
-    public long sell(List<IntSupplier> buyers, BooleanSupplier another) {
+    public long sell(List<Supplier<Order>> buyers, BooleanSupplier another) {
         long confirmed = 0;
         List<Future<Long>> ends =
                 buyers.stream().map(buyer -> startBuyer(buyer, another)).toList();
@@ -92,15 +92,15 @@ record VertxCheckout(Context context, IntFunction<Future<?>> sale, Runnable clos
         return confirmed;
     }
 
-    private Future<Long> startBuyer(IntSupplier buyer, BooleanSupplier another) {
+    private Future<Long> startBuyer(Supplier<Order> buyer, BooleanSupplier another) {
         Promise<Long> end = Promise.promise();
         context.runOnContext(nothing -> buy(buyer, another, 0, end));
         return end.future();
     }
 
-    private void buy(IntSupplier buyer, BooleanSupplier another, long confirmed, Promise<Long> end) {
+    private void buy(Supplier<Order> buyer, BooleanSupplier another, long confirmed, Promise<Long> end) {
         if (another.getAsBoolean()) {
-            sale.apply(buyer.getAsInt()).onComplete(sold -> buy(buyer, another, confirmed + 1, end), end::fail);
+            sale.apply(buyer.get()).onComplete(sold -> buy(buyer, another, confirmed + 1, end), end::fail);
         } else {
             end.complete(confirmed);
         }

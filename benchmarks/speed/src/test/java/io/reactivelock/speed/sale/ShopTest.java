@@ -63,6 +63,22 @@ class ShopTest {
         }
     }
 
+    @ParameterizedTest
+    @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ENFORCED")
+    void createsAFenceForEachNewName(SaleForm form) {
+        String countFences = "SELECT (SELECT count(*) FROM fencing_guard) + (SELECT count(*) FROM own_fence)";
+        boolean fenced = form == SaleForm.OWN_FENCE || (form != form.baseline() && !UNGUARDED.contains(form));
+        try (Shop shop = new Shop(form, servers)) {
+            shop.sell(Load.LONE, 1);
+            long before = servers.jdbc().queryForObject(countFences, Long.class);
+
+            shop.sell(Load.NEW_NAMES, 20);
+            shop.sell(Load.NEW_NAMES_IN_TURN, 20);
+
+            assertThat(servers.jdbc().queryForObject(countFences, Long.class)).isEqualTo(before + (fenced ? 40 : 0));
+        }
+    }
+
     @Test
     void fenceByHandRejectsAStaleToken() {
         Items items = new Items(servers, ItemTable.PLAIN);
@@ -70,7 +86,7 @@ class ShopTest {
             shop.sell(Load.LONE, 2);
             JdbcSale sale = new JdbcSale(new DriverManagerDataSource(servers.jdbcUrl()));
 
-            assertThatThrownBy(() -> sale.sell(items.ids().get(0), OptionalLong.of(1)))
+            assertThatThrownBy(() -> sale.sell(Order.of(items.ids().get(0)), OptionalLong.of(1)))
                     .hasMessageContaining("the token 1 is stale");
         }
     }
@@ -101,7 +117,7 @@ class ShopTest {
         }
 
         assertThat(items.storedSales()).isEqualTo(66);
-        String lock = Items.lockName(items.ids().get(0));
+        String lock = Order.of(items.ids().get(0)).lockName();
         assertThat(servers.jdbc().queryForList("SELECT 1 FROM fencing_guard WHERE resource = ?", lock))
                 .hasSize(form == form.baseline() || UNGUARDED.contains(form) ? 0 : 1);
     }

@@ -1,0 +1,29 @@
+package io.reactivelock.speed.sale;
+
+import io.reactivelock.LockRequest;
+import io.reactivelock.speed.subject.Subject;
+
+/**
+ * The input of one sale.
+ *
+ * @param item the ID of the row whose stock the sale changes
+ * @param lockId the number in the lock name: the item's ID, or a number that no other sale uses
+ */
+record Order(int item, long lockId) {
+    /** Returns an order that takes the item's own lock. */
+    static Order of(int item) {
+        return new Order(item, item);
+    }
+
+    boolean hasNewName() {
+        return lockId != item;
+    }
+
+    String lockName() {
+        return "item:" + lockId;
+    }
+
+    LockRequest request() {
+        return LockRequest.of(lockName()).leaseTime(Subject.LEASE_TIME).waitTime(Subject.WAIT_TIME);
+    }
+}
