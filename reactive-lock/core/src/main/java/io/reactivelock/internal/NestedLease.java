@@ -7,21 +7,21 @@ import io.reactivelock.shared.internal.KnownTurns;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 
-/** The lease of a re-entry. It has the token and the terms of the outer lease, until its own release. */
+/** The lease of a nested lock call. It shares the outer lease's token and lifetime, until its {@link Turn} ends. */
 final class NestedLease extends LeaseHandle {
     /** Keeps the outer lease reachable, and so renewed. (C9) */
     final Lease outer;
 
     final Turn turn;
 
-    /** Equals the outer token, and shows a guard the turn. */
+    /** Equals the outer token, but its identity lets a guard find the turn in {@link KnownTurns}. */
     private final FencingToken token;
 
     NestedLease(Lease outer, Turn turn) {
-        super(turn.turns.grant);
+        super(turn.scheduler.grant);
         this.outer = outer;
         this.turn = turn;
-        this.token = KnownTurns.newToken(turn);
+        this.token = KnownTurns.newToken(turn.writes);
     }
 
     @Override
@@ -31,7 +31,7 @@ final class NestedLease extends LeaseHandle {
 
     @Override
     public boolean hasAdvanced(Object fence) {
-        return super.hasAdvanced(fence) && !turn.awaitsAdvance();
+        return super.hasAdvanced(fence) && !turn.writes.awaitsAdvance();
     }
 
     @Override
@@ -41,12 +41,12 @@ final class NestedLease extends LeaseHandle {
 
     @Override
     public Duration remaining() {
-        return turn.hasEnded ? Duration.ZERO : lease.remaining();
+        return turn.hasEnded() ? Duration.ZERO : lease.remaining();
     }
 
     @Override
     public boolean isValid() {
-        return !turn.hasEnded && lease.isValid();
+        return !turn.hasEnded() && lease.isValid();
     }
 
     @Override
@@ -66,11 +66,11 @@ final class NestedLease extends LeaseHandle {
 
     @Override
     public boolean holdAtMostFor(Duration time) {
-        return !turn.hasEnded && lease.holdAtMostFor(time);
+        return !turn.hasEnded() && lease.holdAtMostFor(time);
     }
 
     private Mono<Boolean> whileRunning(Mono<Boolean> change) {
-        return Mono.defer(() -> turn.hasEnded ? Mono.just(false) : change);
+        return Mono.defer(() -> turn.hasEnded() ? Mono.just(false) : change);
     }
 
     /** Ends only the turn. If the grant is invalid, its own end is about to reach the turn, and reports a loss. */
@@ -78,7 +78,7 @@ final class NestedLease extends LeaseHandle {
     public Mono<Boolean> release() {
         return Mono.defer(() -> {
             if (lease.isValid()) {
-                turn.turns.leave(turn);
+                turn.scheduler.leave(turn);
             }
             return turn.lost.hasElement().map(isLost -> !isLost);
         });

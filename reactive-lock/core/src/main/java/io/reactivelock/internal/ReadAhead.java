@@ -10,17 +10,19 @@ import reactor.core.publisher.SignalType;
 import reactor.util.context.Context;
 
 /**
- * The stream of a re-entry on its way to its consumer. A consumer that re-enters the same lock waits for the end of the
+ * Relays the stream of a nested call to its consumer. A consumer that re-enters the same lock waits for the end of the
  * stream, and the stream waits for its demand. A request that arrives from within an emission therefore lets the
  * stream read ahead of the demand and end. Until then, the demand passes unchanged. (A22)
  */
 final class ReadAhead<T> extends BaseSubscriber<T> {
     private final Turn turn;
+    private final TurnStream progress;
     private final FluxSink<T> sink;
     private final AtomicBoolean isAhead = new AtomicBoolean();
 
     private ReadAhead(Turn turn, FluxSink<T> sink) {
         this.turn = turn;
+        this.progress = turn.stream;
         this.sink = sink;
     }
 
@@ -39,7 +41,7 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
 
     @Override
     protected void hookOnSubscribe(Subscription subscription) {
-        turn.readAhead = this::readAhead;
+        progress.readAhead = this::readAhead;
         if (isDisposed()) {
             hookFinally(SignalType.CANCEL); // another thread has cancelled just now
         }
@@ -47,24 +49,25 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
     }
 
     private void demand(long n) {
-        turn.demanded.accumulateAndGet(n, Operators::addCap);
+        progress.demanded.accumulateAndGet(n, Operators::addCap);
         request(n);
     }
 
     private void readAhead() {
         if (isAhead.compareAndSet(false, true)) {
-            request(Turn.MOST_READ_AHEAD + 1L);
+            request(TurnStream.MAX_READ_AHEAD + 1L);
         }
     }
 
     @Override
     protected void hookOnNext(T value) {
-        turn.noteEmission();
-        turn.emitter = Thread.currentThread();
+        turn.writes.noteEmission();
+        progress.emitter = Thread.currentThread();
         sink.next(value);
-        turn.emitter = null;
-        if (turn.emitted.incrementAndGet() - turn.demanded.get() > Turn.MOST_READ_AHEAD && !turn.isFull) {
-            turn.turns.overflow(turn);
+        progress.emitter = null;
+        if (progress.emitted.incrementAndGet() - progress.demanded.get() > TurnStream.MAX_READ_AHEAD
+                && progress.state != TurnStream.State.OVERFLOWED) {
+            turn.scheduler.overflow(turn);
         }
     }
 
@@ -81,6 +84,6 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
     /** The turn outlasts its stream, and must not keep the consumer and its outer lease reachable. (C9) */
     @Override
     protected void hookFinally(SignalType end) {
-        turn.readAhead = () -> {};
+        progress.readAhead = () -> {};
     }
 }

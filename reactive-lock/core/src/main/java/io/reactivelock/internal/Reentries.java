@@ -13,15 +13,18 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The re-entries into the leases of one client. They send nothing to the backend. Thread-safe. (A15) */
+/**
+ * Makes a client's locks reentrant. If the subscriber's Context has a lease of the requested lock, the acquire waits for
+ * a {@link Turn} inside that lease, and sends nothing to the store. Thread-safe. (A15)
+ */
 final class Reentries {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.LockClient");
 
     /** Limits the memory of an application that derives its groups from lock names. */
-    private static final int MOST_WARNINGS = 1_000;
+    private static final int MAX_WARNINGS = 1_000;
 
     /** A map instead of a field, so that a lease without re-entries pays nothing. An entry ends with its lease. */
-    private final Map<NamedLease, Turns> turns = new ConcurrentHashMap<>();
+    private final Map<NamedLease, TurnScheduler> schedulers = new ConcurrentHashMap<>();
 
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
@@ -50,16 +53,19 @@ final class Reentries {
                             + grant.token().value() + "; release that lease, and acquire the lock again"));
         }
         warnOfIgnored(request, grant.request);
-        Turns own = turnsOf(grant);
+        TurnScheduler scheduler = schedulerOf(grant);
         return new Mono<Lease>() {
             @Override
             public void subscribe(CoreSubscriber<? super Lease> actual) {
-                actual.onSubscribe(new Turn(own, source, outer, actual));
+                actual.onSubscribe(new Turn(scheduler, source, outer, actual));
             }
         }.onErrorResume(Turn.Released.class, released -> afterEnd(source, outer, released.waitLeft));
     }
 
-    /** After a loss, a new grant would give the reads from before it a valid token. After a release, it is harmless. */
+    /**
+     * Acquires the lock from the store if the outer lease was released, and fails if it was lost. After a loss, a new
+     * token would let the caller write values that it computed from outdated reads.
+     */
     private static Mono<Lease> afterEnd(MonoAcquire source, Lease outer, Duration waitTime) {
         Mono<Lease> anew = new MonoAcquire(source.session, source.request.waitTime(waitTime), source.singleTry)
                 .contextWrite(context -> LeaseContext.without(context, source.request.name()));
@@ -70,14 +76,14 @@ final class Reentries {
         return noLoss.then(anew);
     }
 
-    private Turns turnsOf(NamedLease grant) {
-        Turns created = new Turns(grant);
-        Turns known = turns.putIfAbsent(grant, created);
+    private TurnScheduler schedulerOf(NamedLease grant) {
+        TurnScheduler created = new TurnScheduler(grant);
+        TurnScheduler known = schedulers.putIfAbsent(grant, created);
         if (known != null) {
             return known;
         }
         grant.lost().singleOptional().subscribe(loss -> {
-            turns.remove(grant);
+            schedulers.remove(grant);
             created.end(loss.orElse(null));
         });
         return created;
@@ -98,7 +104,7 @@ final class Reentries {
                 && !inner.leaseTime().equals(LockRequest.of(inner.name()).leaseTime())) {
             ignored.add("leaseTime");
         }
-        if (!ignored.isEmpty() && warned.size() < MOST_WARNINGS && warned.add(inner.group() + ignored)) {
+        if (!ignored.isEmpty() && warned.size() < MAX_WARNINGS && warned.add(inner.group() + ignored)) {
             LOG.warn(
                     "A request re-enters lock '{}', so its {} cannot apply: the terms of the outer request stay in force. Set"
                             + " them there. This warning appears once for the group '{}'",

@@ -1,16 +1,14 @@
 package io.reactivelock.internal;
 
-import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.shared.internal.KnownTurns;
-import io.reactivelock.shared.internal.TurnState;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
@@ -18,71 +16,55 @@ import reactor.core.publisher.Operators;
 import reactor.core.scheduler.Scheduler;
 
 /**
- * One re-entry: first a waiter with its deadline, and then the state behind a {@link NestedLease}. It forgets its
- * subscriber and the outer lease when it signals, so that an abandoned lease still stops its renewals. (C9)
+ * A nested call's exclusive use of a lock that its caller already holds. A turn is first the subscription of the nested
+ * acquire, which waits until its deadline, and then the state behind the {@link NestedLease} that it emits.
+ * {@link TurnScheduler} decides when it starts and ends. Thread-safe.
+ *
+ * <p>A turn drops its subscriber and the outer lease when it signals, so that an abandoned lease can still be garbage
+ * collected, which stops its renewals. (C9)
  */
-final class Turn extends TimerEntry implements Subscription, TurnState {
-    /** Limits the memory for a stream that never ends. */
-    static final int MOST_READ_AHEAD = 100_000;
+final class Turn extends TimerEntry implements Subscription {
+    enum State {
+        /** The subscriber has not requested the lease yet. */
+        NEW,
+        /** Queued behind another turn, or behind its pending writes. */
+        WAITING,
+        RUNNING,
+        /** Released, cancelled, rejected, timed out, or lost with a {@link Turn#loss}. */
+        ENDED
+    }
 
-    static final String COLLECT_FIRST =
-            "collect the stream before its consumer takes the lock, or move the consumer into the stream's work";
-
-    final Turns turns;
-    final Thread thread = Thread.currentThread();
+    final TurnScheduler scheduler;
+    final TurnWrites writes = new TurnWrites(this);
+    final TurnStream stream = new TurnStream();
     final LossSignal lost = new LossSignal();
+
+    /** The thread that subscribed. */
+    final Thread thread = Thread.currentThread();
 
     /** The caller's {@linkplain KnownTurns#inBranch branch}, if known. It is weak, because it can refer to the lease. */
     final WeakReference<@Nullable Object> branch;
 
-    // Changed under the monitor of the turns
-    final Turns.Level inner = new Turns.Level();
+    // The next five fields change under the scheduler's monitor.
+    volatile State state = State.NEW;
 
+    /** The calls that are nested inside this one. */
+    final TurnScheduler.Level children = new TurnScheduler.Level();
+
+    /** The enclosing turn, or null directly inside the outer lease. */
     @Nullable
     Turn parent;
 
     @Nullable
     LeaseLoss loss;
 
-    volatile boolean hasEnded;
-    volatile long lastCommitBefore;
-    volatile boolean followsWrite;
-    volatile boolean isFull;
-
-    /** Whether this waiter has arrived from within an emission of the stream before it. */
-    boolean isConsumer;
-
-    /** The number of elements that the stream before this waiter had emitted at its arrival. */
-    long emittedAtArrival = -1;
-
-    /** Whether this single try has run out of time behind a running turn, and may be a parallel branch. */
-    boolean givesWay;
-
-    /** Whether this turn, or one inside it, has advanced or checked a fence. */
-    boolean hasMetFence;
-
-    // Set once, by the turn's own work
-    volatile boolean isKept;
-    volatile boolean isLent;
-    volatile boolean hasEmitted;
-    private volatile boolean isWatched;
-
-    // The elements of this turn's stream, and its consumer's demand for them
-    final AtomicLong emitted = new AtomicLong();
-    final AtomicLong demanded = new AtomicLong();
-
-    /** Lets the stream of this turn go on without demand. */
-    volatile Runnable readAhead = () -> {};
-
-    /** The thread that passes an element of this turn's stream to its consumer right now. */
-    volatile @Nullable Thread emitter;
+    TurnStream.Arrival arrival = TurnStream.Arrival.BEFORE_ANY_ELEMENT;
 
     private final MonoAcquire source;
     private final ClientRuntime runtime;
     private final long deadline;
-    private final AtomicBoolean isRequested = new AtomicBoolean();
 
-    /** Taken by the one signal, or by a cancel before it. A later cancel means nothing. (G2) */
+    /** Cleared by the first signal or cancellation, so that only one of them takes effect. (G2) */
     private final AtomicReference<@Nullable Caller> caller;
 
     private record Caller(CoreSubscriber<? super Lease> actual, Lease outer) {}
@@ -99,8 +81,8 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
         }
     }
 
-    Turn(Turns turns, MonoAcquire source, Lease outer, CoreSubscriber<? super Lease> actual) {
-        this.turns = turns;
+    Turn(TurnScheduler scheduler, MonoAcquire source, Lease outer, CoreSubscriber<? super Lease> actual) {
+        this.scheduler = scheduler;
         this.source = source;
         this.branch = new WeakReference<>(KnownTurns.branchOf(actual.currentContext()));
         this.runtime = source.session.runtime;
@@ -118,47 +100,47 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
         return source.singleTry;
     }
 
-    /** Tells whether the stream of this turn has waited for demand ever since a waiter has arrived. */
-    boolean hasStalledFor(Turn waiter) {
-        long count = emitted.get();
-        return count > 0 && count == waiter.emittedAtArrival && count >= demanded.get();
+    /** Returns the queue of this turn and its siblings. Requires the scheduler's monitor. */
+    TurnScheduler.Level level() {
+        return parent == null ? scheduler.top : parent.children;
+    }
+
+    /** Returns this turn and the enclosing ones, the innermost first. Requires the scheduler's monitor. */
+    Stream<Turn> path() {
+        return Stream.iterate(this, Objects::nonNull, each -> each.parent);
+    }
+
+    boolean hasEnded() {
+        return state == State.ENDED;
     }
 
     @Override
     public void request(long n) {
-        if (Operators.validate(n) && isRequested.compareAndSet(false, true)) {
-            turns.join(this);
-            if (caller.get() != null) {
-                runtime.timers.schedule(this, deadline);
-                if (caller.get() == null) {
-                    runtime.timers.cancel(this); // another thread has signalled before the timer existed
-                }
+        if (Operators.validate(n) && scheduler.join(this) && caller.get() != null) {
+            runtime.timers.schedule(this, deadline);
+            if (caller.get() == null) {
+                runtime.timers.cancel(this); // another thread has signalled before the timer existed
             }
         }
     }
 
     @Override
     public void cancel() {
-        if (take() != null) {
-            turns.leave(this);
+        if (claimCaller() != null) {
+            scheduler.leave(this);
         }
     }
 
     @Override
     void onDue(long now) {
-        String obstacle = turns.withdraw(this);
-        if (obstacle != null && givesWay) {
-            runtime.signalThreads.run(() -> {
-                turns.warnOfSkip(obstacle);
-                skip();
-            });
-        } else if (obstacle != null) {
-            runtime.signalThreads.run(() ->
-                    fail(new LockTimeoutException(source.request.name(), source.request.waitTime(), null, obstacle)));
-        }
+        scheduler.expire(this);
     }
 
-    private @Nullable Caller take() {
+    void timeOut(String reason) {
+        fail(new LockTimeoutException(source.request.name(), source.request.waitTime(), null, reason));
+    }
+
+    private @Nullable Caller claimCaller() {
         Caller taken = caller.getAndSet(null);
         runtime.timers.cancel(this);
         return taken;
@@ -166,14 +148,14 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
 
     /** Emits the lease on the delivery scheduler, or on this thread if there is none or it rejects the task. */
     void deliver() {
-        Scheduler scheduler = runtime.options.deliveryScheduler().orElse(null);
-        if (scheduler == null || ForeignCode.thrownBy(() -> scheduler.schedule(this::emit)) != null) {
+        Scheduler delivery = runtime.options.deliveryScheduler().orElse(null);
+        if (delivery == null || ForeignCode.thrownBy(() -> delivery.schedule(this::emit)) != null) {
             emit();
         }
     }
 
     private void emit() {
-        Caller taken = take();
+        Caller taken = claimCaller();
         if (taken == null) {
             return;
         }
@@ -181,122 +163,36 @@ final class Turn extends TimerEntry implements Subscription, TurnState {
         if (thrown == null) {
             ForeignCode.run("A subscriber threw from onComplete after it received a lease", taken.actual::onComplete);
         } else {
-            turns.leave(this);
+            scheduler.leave(this);
             ForeignCode.run(
                     "A subscriber threw from onError after its onNext had failed", () -> taken.actual.onError(thrown));
         }
     }
 
+    /** Completes a {@code tryAcquire} without a lease. */
     void skip() {
-        Caller taken = take();
+        Caller taken = claimCaller();
         if (taken != null) {
             ForeignCode.run("A subscriber threw from onComplete after an empty tryAcquire", taken.actual::onComplete);
         }
     }
 
-    void askStore() {
+    /** Makes {@link Reentries} acquire the lock from the store, within the remaining wait time. */
+    void acquireFromStore() {
         fail(new Released(Duration.ofNanos(Math.max(1_000_000, deadline - runtime.clock.nanos()))));
     }
 
     void failBehindStream() {
-        fail(new IllegalStateException("lock '" + source.request.name() + "' is held by a stream of this holder that is"
-                + " more than " + MOST_READ_AHEAD + " elements ahead of its consumer; " + COLLECT_FIRST));
+        fail(new IllegalStateException(
+                "lock '" + source.request.name() + "' is held by a stream of this holder that is" + " more than "
+                        + TurnStream.MAX_READ_AHEAD + " elements ahead of its consumer; " + TurnStream.COLLECT_FIRST));
     }
 
     void fail(Throwable error) {
-        Caller taken = take();
+        Caller taken = claimCaller();
         if (taken != null) {
             ForeignCode.run(
                     "A subscriber threw from onError after a failed acquire", () -> taken.actual.onError(error));
-        }
-    }
-
-    @Override
-    public FencingToken token() {
-        return turns.grant.token();
-    }
-
-    @Override
-    public boolean isLockHeld() {
-        return turns.grant.isValid();
-    }
-
-    @Override
-    public @Nullable String refusal() {
-        return turns.refusal(this);
-    }
-
-    @Override
-    public @Nullable Runnable hold(@Nullable Thread owner) {
-        return turns.hold(this, owner);
-    }
-
-    @Override
-    public void noteCommit() {
-        turns.noteCommit(this);
-    }
-
-    @Override
-    public boolean followsWrite() {
-        return followsWrite;
-    }
-
-    @Override
-    public boolean followsCommitAfter(long moment) {
-        return lastCommitBefore > moment;
-    }
-
-    @Override
-    public void noteUnknown(Object operation, Throwable outcome) {
-        turns.noteUnknown(operation, outcome);
-    }
-
-    @Override
-    public void noteKnown(Object operation) {
-        turns.noteKnown(operation);
-    }
-
-    @Override
-    public void noteUnwatched(Object fence, @Nullable Thread owner) {
-        turns.noteUnwatched(this, fence, owner);
-    }
-
-    @Override
-    public boolean awaitsAdvance() {
-        return turns.awaitsAdvance(this);
-    }
-
-    @Override
-    public void noteAdvance(Object fence) {
-        turns.noteAdvance(this, fence);
-    }
-
-    @Override
-    public void keep() {
-        isKept = true;
-    }
-
-    @Override
-    public void noteWatched() {
-        if (!isWatched) {
-            turns.path(this).forEach(each -> each.isWatched = true);
-        }
-    }
-
-    @Override
-    public boolean lend() {
-        if (isWatched) {
-            isLent = true;
-        }
-        return isLent;
-    }
-
-    /** A kept turn ends only after the streams of its transaction, so their consumers wait for it too. */
-    @Override
-    public void noteEmission() {
-        if (!hasEmitted) {
-            hasEmitted = true;
-            turns.path(this).stream().filter(each -> each.isKept).forEach(kept -> kept.hasEmitted = true);
         }
     }
 }

@@ -150,7 +150,7 @@ public final class Callers {
         kept.forEach((outer, turn) -> {
             Lease lease = turn.get();
             TurnState state = lease == null ? null : KnownTurns.of(lease.token());
-            if (lease != null && state != null && state.lend()) {
+            if (lease != null && state != null && state.shareWithTask()) {
                 turns.put(outer, lease);
             }
         });

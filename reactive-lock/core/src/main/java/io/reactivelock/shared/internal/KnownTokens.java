@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * a turn        its own Holder object, also in forAnyResource()    the turn             that Holder object
  * </pre>
  *
- * <p>The writes under a fenced lease would go unchecked without its facts, so they must not end with a copy of its
+ * <p>A <i>fact</i> is an object that a guard attaches to a token, such as the database in which it has raised the fence.
+ * The writes under a fenced lease would go unchecked without its facts, so they must not end with a copy of its
  * token.
  */
 public final class KnownTokens {

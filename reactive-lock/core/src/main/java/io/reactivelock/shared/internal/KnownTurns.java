@@ -11,7 +11,8 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Finds the turn to which a call belongs. A late write often has nothing but its token, so each turn has an equal token
+ * Finds the nested lock call, or <i>turn</i>, to which a write belongs.
+ * A late write often has nothing but its token, so each turn has an equal token
  * with a {@link Holder} object of its own, which also survives {@code forAnyResource()}. {@link KnownTokens} leads
  * from that object to the turn. Thread-safe.
  */

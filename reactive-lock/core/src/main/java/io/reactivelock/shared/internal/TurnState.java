@@ -4,71 +4,74 @@ import io.reactivelock.FencingToken;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The turn of a re-entry, as guards and adapters see it. All turns of a lease share its token, so the fence in the
- * store cannot tell them apart, and the client takes that job. {@link KnownTurns} finds a turn.
+ * A nested lock call, as guards and adapters see it. Nested calls run one at a time, each in its <i>turn</i>. They share
+ * the outer lease's token, so the database cannot tell them apart. Guards therefore report their writes here, and the
+ * client orders them. A <i>branch</i> is one sequential caller, such as a thread. {@link KnownTurns} finds a turn.
  * Thread-safe. (A19, A20)
  */
 public interface TurnState {
     /** Returns the token of the outer lease. */
     FencingToken token();
 
-    /** Tells whether the outer lease is valid, even if this turn has ended. */
+    /** Returns whether the outer lease is valid, even if this turn has ended. */
     boolean isLockHeld();
 
-    /** Returns the reason for which no write of this turn may begin, with the remedy, or null if one may. */
+    /** Returns why this turn may no longer write, and how to fix the program, or null if it may write. */
     @Nullable
-    String refusal();
+    String rejection();
 
     /**
      * Keeps later turns waiting for a write or a transaction of this one.
      *
      * @param owner a thread whose own later turns need not wait, because they can go on with its transaction
-     * @return the action that ends the wait, to be run once, or null if this turn has a {@link #refusal}
+     * @return the action that ends the wait, to be run once, or null if this turn has a {@link #rejection}
      */
     @Nullable
-    Runnable hold(@Nullable Thread owner);
+    Runnable beginWrite(@Nullable Thread owner);
 
-    /** Notes a commit, before the end of its {@link #hold}. */
+    /** Records a commit. Call it before the action that {@link #beginWrite} returned. */
     void noteCommit();
 
-    /** Tells whether another branch has had a {@link #hold}, and so may have committed where no guard sees it. */
+    /** Returns whether another branch has begun a write, and so may have committed where no guard sees it. */
     boolean followsWrite();
 
-    /** Tells whether another branch has committed between a {@link KnownTurns#moment} and the start of this turn. */
+    /** Returns whether another branch has committed between a {@link KnownTurns#moment} and the start of this turn. */
     boolean followsCommitAfter(long moment);
 
     /** Fails all later turns, until an operation with an equal id has a known outcome. */
     void noteUnknown(Object operation, Throwable outcome);
 
+    /** Withdraws {@link #noteUnknown}, because a retry has found the outcome. */
     void noteKnown(Object operation);
 
     /**
      * Notes a checked transaction whose end no guard sees. Only an advance of its fence can wait for it.
      *
-     * @param owner as for {@link #hold}
+     * @param owner as for {@link #beginWrite}
      */
     void noteUnwatched(Object fence, @Nullable Thread owner);
 
     /**
-     * Tells whether this turn must advance again, because of {@link #noteUnwatched}. That holds for each guard, because
+     * Returns whether this turn must advance again, because of {@link #noteUnwatched}. That holds for each guard, because
      * an adapter can have another key for the same fence.
      */
     boolean awaitsAdvance();
 
+    /** Records an advance, which has waited for the transactions of {@link #noteUnwatched}. */
     void noteAdvance(Object fence);
 
     /** Notes that a framework keeps this turn until the end of its transaction. (A18) */
-    void keep();
+    void keepForTransaction();
 
     /** Notes that a guard sees the open transaction of this turn, and so holds back later turns after its writes. */
     void noteWatched();
 
     /**
-     * Prepares a kept turn for the re-entries of a task, which can outlast the transaction.
+     * Lets a task on another thread make nested calls inside a transaction's turn, which can outlast the transaction.
      *
      * @return false if no guard would keep them away from the uncommitted writes of that transaction
      */
-    boolean lend();
+    boolean shareWithTask();
 
     /** Notes that the work of this turn is a stream, and has emitted. Its consumer may ask for a turn from now on. */
     void noteEmission();

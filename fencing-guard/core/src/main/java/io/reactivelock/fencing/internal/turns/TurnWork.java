@@ -41,7 +41,7 @@ public final class TurnWork {
 
     /** Throws if no write of a turn may begin. Without the outer lock, the fence would refuse it in the same way. */
     public static void requireCurrent(TurnState turn) {
-        String reason = turn.refusal();
+        String reason = turn.rejection();
         if (reason != null) {
             FencingToken token = turn.token();
             throw new StaleTokenException(String.valueOf(token.lock()), token.value(), token.value(), null)
@@ -61,7 +61,7 @@ public final class TurnWork {
      * @throws StaleTokenException if the write comes too late
      */
     public synchronized void hold(TurnState turn, @Nullable Thread owner) {
-        if (holds.computeIfAbsent(turn, first -> first.hold(owner)) == null || !turns.add(turn)) {
+        if (holds.computeIfAbsent(turn, first -> first.beginWrite(owner)) == null || !turns.add(turn)) {
             requireCurrent(turn);
         }
     }

@@ -61,7 +61,7 @@ final class KeptTurn {
     private void settle(@Nullable Lease granted) {
         TurnState turn = granted == null ? null : KnownTurns.of(granted.token());
         if (turn != null) {
-            turn.keep();
+            turn.keepForTransaction();
         }
         synchronized (this) {
             pending = null;

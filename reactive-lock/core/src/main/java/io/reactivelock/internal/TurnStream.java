@@ -1,0 +1,62 @@
+package io.reactivelock.internal;
+
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The backpressure state of a nested call whose work is a {@code Flux}. If its consumer takes the same lock, the
+ * consumer waits for the stream's end while the stream waits for demand. {@link ReadAhead} records the stream's progress
+ * here, so that {@link TurnScheduler} can detect and resolve that deadlock. (A22)
+ */
+final class TurnStream {
+    /** The most elements that are buffered without demand. It limits the memory for a stream that never ends. */
+    static final int MAX_READ_AHEAD = 100_000;
+
+    static final String COLLECT_FIRST =
+            "collect the stream before its consumer takes the lock, or move the consumer into the stream's work";
+
+    enum State {
+        /** The work is not a stream, or has not emitted, so no waiter can be its consumer. */
+        SILENT,
+        EMITTING,
+        /** The stream has been more than {@link TurnStream#MAX_READ_AHEAD} elements ahead of the demand. */
+        OVERFLOWED
+    }
+
+    /**
+     * Describes the running stream at the moment when another call queued behind it.
+     *
+     * @param isConsumer whether that call was made inside the stream's {@code onNext}
+     * @param emitted the number of elements before it
+     */
+    record Arrival(boolean isConsumer, long emitted) {
+        static final Arrival BEFORE_ANY_ELEMENT = new Arrival(false, -1);
+    }
+
+    final AtomicLong emitted = new AtomicLong();
+    final AtomicLong demanded = new AtomicLong();
+
+    /** Changes under the scheduler's monitor. */
+    volatile State state = State.SILENT;
+
+    /** Lets the stream continue without demand. */
+    volatile Runnable readAhead = () -> {};
+
+    /** The thread that is inside the consumer's {@code onNext}, if any. */
+    volatile @Nullable Thread emitter;
+
+    boolean hasEmitted() {
+        return state != State.SILENT;
+    }
+
+    /** Describes a call that the current thread queues behind this stream. */
+    Arrival arrive() {
+        return new Arrival(emitter == Thread.currentThread(), emitted.get());
+    }
+
+    /** Returns whether a waiter is the consumer, or the stream has lacked demand ever since that waiter arrived. */
+    boolean waitsFor(Arrival waiter) {
+        long count = emitted.get();
+        return waiter.isConsumer || (count > 0 && count == waiter.emitted && count >= demanded.get());
+    }
+}
