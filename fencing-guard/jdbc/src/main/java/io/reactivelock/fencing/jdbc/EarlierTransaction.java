@@ -85,7 +85,7 @@ final class EarlierTransaction {
             }
             return false;
         } catch (SQLException e) {
-            if (e.getErrorCode() != MySqlSessions.HAS_BEGUN) {
+            if (e.getErrorCode() != MySqlSessions.TRANSACTION_IN_PROGRESS) {
                 throw e;
             }
             return true;

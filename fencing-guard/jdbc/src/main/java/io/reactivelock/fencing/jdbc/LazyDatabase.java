@@ -88,7 +88,7 @@ final class LazyDatabase {
 
     private Throwable ofConnecting(Throwable error) {
         JdbcPool pool = postgres.pool();
-        return MySqlFailure.isRefusedLogin(error, pool::number)
+        return MySqlFailure.isLoginRejected(error, pool::number)
                 ? new MySqlErrors(pool::number).ofConnecting(WHAT, error)
                 : new FenceErrors(pool::state).ofConnecting(WHAT, error);
     }

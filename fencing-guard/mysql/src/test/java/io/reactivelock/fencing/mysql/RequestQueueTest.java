@@ -39,7 +39,7 @@ class RequestQueueTest {
                 .build());
         try {
             Connection borrowed = pool.create().block(PATIENCE);
-            Connection connection = PooledConnections.bare(borrowed);
+            Connection connection = PooledConnections.unwrap(borrowed);
             PausingQueue queue = new PausingQueue();
             Object requests = read(read(connection, "client"), "requestQueue");
             field(requests, "queue").set(requests, queue);

@@ -62,7 +62,7 @@ final class Interrupts {
             return Mono.empty();
         }
         ended.tryEmitEmpty();
-        return link.isUnusable() ? ConnectionTemplate.briefly(started) : started;
+        return link.isUnusable() ? ConnectionTemplate.startInterrupt(started) : started;
     }
 
     boolean wasSent() {

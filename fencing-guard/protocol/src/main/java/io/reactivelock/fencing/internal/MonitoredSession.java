@@ -196,12 +196,12 @@ public final class MonitoredSession<C> extends Borrowed {
     /** Asks the server to stop the running statement. */
     Mono<Void> interrupt(boolean isLast) {
         return Mono.defer(() -> dialect.interrupt(this, isLast))
-                .timeout(isLast ? ConnectionTemplate.LONGEST_INTERRUPT : timeouts.length());
+                .timeout(isLast ? ConnectionTemplate.INTERRUPT_TIMEOUT : timeouts.length());
     }
 
     /** Returns a lender of connections beside this one. */
     public ConnectionTemplate<MonitoredSession<C>> beside() {
-        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.LONGEST_INTERRUPT);
+        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
         return new ConnectionTemplate<>(
                 session.second().map(second -> new MonitoredSession<>(second, dialect, patient)), patient);
     }
@@ -210,7 +210,7 @@ public final class MonitoredSession<C> extends Borrowed {
     protected void release(Context context, Runnable then) {
         if (isSilent) {
             // A statement that waits for a lock can outlive its connection, so it is stopped first. (G12)
-            ConnectionTemplate.briefly(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
+            ConnectionTemplate.startInterrupt(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
         } else {
             session.close(isUnusable(), context, then);
         }

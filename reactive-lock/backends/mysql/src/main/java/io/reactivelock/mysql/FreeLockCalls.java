@@ -99,7 +99,7 @@ final class FreeLockCalls {
         byte[] name = bytes(command.name());
         byte[] holder = bytes(command.holder());
         Long lease = 1_000 * millis(command.leaseTime());
-        boolean updatesOnJdbc = hasRow && PooledConnections.bare(connection) instanceof BridgedConnection;
+        boolean updatesOnJdbc = hasRow && PooledConnections.unwrap(connection) instanceof BridgedConnection;
         if (!updatesOnJdbc && MySqlValues.isMariaDb(connection)) {
             return bound(connection, MARIADB_TAKE, List.of(name, holder, client, lease, holder, lease));
         }

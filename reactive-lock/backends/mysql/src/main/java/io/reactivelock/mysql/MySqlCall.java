@@ -123,7 +123,7 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     public Mono<List<T>> on(BorrowedConnection borrowed) {
         Connection connection = borrowed.connection();
         if (procedure) {
-            return MySqlSessions.meet(PooledConnections.bare(connection), sql -> texts(connection, sql))
+            return MySqlSessions.meet(PooledConnections.unwrap(connection), sql -> texts(connection, sql))
                     .then(sent(connection))
                     .onErrorStop();
         }
@@ -149,12 +149,12 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     }
 
     private static boolean isAutoCommit(Connection connection) {
-        return connection.isAutoCommit() && MySqlSessions.isKnownToAutoCommit(PooledConnections.bare(connection));
+        return connection.isAutoCommit() && MySqlSessions.isKnownToAutoCommit(PooledConnections.unwrap(connection));
     }
 
     private static Mono<Boolean> toAutoCommit(Connection connection) {
         return MySqlSessions.toAutoCommit(
-                PooledConnections.bare(connection), !connection.isAutoCommit(), sql -> texts(connection, sql));
+                PooledConnections.unwrap(connection), !connection.isAutoCommit(), sql -> texts(connection, sql));
     }
 
     private static Mono<List<String>> texts(Connection connection, String sql) {

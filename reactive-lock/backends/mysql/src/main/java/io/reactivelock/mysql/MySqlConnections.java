@@ -35,7 +35,7 @@ final class MySqlConnections extends BackendConnections {
     /** A proxy that understands SQL ends the statement of a lost client by itself. */
     @Override
     protected Mono<Void> interrupt(Connection closed) {
-        return MySqlSessions.directAddress(PooledConnections.bare(closed), MySqlDrivers.handshakeSessionId(closed))
+        return MySqlSessions.directAddress(PooledConnections.unwrap(closed), MySqlDrivers.handshakeSessionId(closed))
                 .map(address -> beside(MySqlCall.kill(address)))
                 .orElseGet(Mono::empty);
     }

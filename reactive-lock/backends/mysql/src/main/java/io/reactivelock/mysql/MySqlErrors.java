@@ -68,7 +68,7 @@ final class MySqlErrors {
 
     /** Classifies a failure to connect. No statement was sent. */
     private static LockBackendException ofConnecting(String what, Throwable error) {
-        if (MySqlFailure.isRefusedLogin(error, MySqlFailure::number)) {
+        if (MySqlFailure.isLoginRejected(error, MySqlFailure::number)) {
             return failed(
                     what, Kind.PERMANENT, "cannot connect to MySQL; check the user, password and database", error);
         }

@@ -3,7 +3,7 @@ package io.reactivelock.postgresql;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.sql.internal.BackendConnections;
-import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 
@@ -28,7 +28,7 @@ final class PostgresConnections extends BackendConnections {
 
     @Override
     protected Mono<Void> interrupt(Connection closed) {
-        return PooledConnections.cancelRequest(closed);
+        return PostgresDrivers.cancelRequest(closed);
     }
 
     @Override

@@ -27,7 +27,7 @@ public abstract class BackendConnections {
     private static final Duration TO_EXAMINE = Duration.ofMillis(200);
 
     private final ReplyTimeouts timeouts;
-    private final ReplyTimeouts interrupts = new ReplyTimeouts(ConnectionTemplate.LONGEST_INTERRUPT);
+    private final ReplyTimeouts interrupts = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
     private final R2dbcConnectionTemplate lender;
     private final R2dbcConnectionTemplate bypass;
     private final DedicatedConnection dedicated;
@@ -70,9 +70,9 @@ public abstract class BackendConnections {
      * deadline too, and the tests would then empty the application's pool. (G14)
      */
     private Mono<Void> examine(Connection silent) {
-        return Mono.justOrEmpty(PooledConnections.wire(silent))
+        return Mono.justOrEmpty(PooledConnections.socket(silent))
                 .filterWhen(wire -> LostPackets.read(List.of(wire)).map(lost -> lost.unanswered(wire) > 0))
-                .doOnNext(wire -> doubts.raise())
+                .doOnNext(wire -> doubts.start())
                 .then()
                 .timeout(TO_EXAMINE)
                 .doOnError(e -> LOG.debug("Could not read the state of a socket", e))
@@ -117,7 +117,7 @@ public abstract class BackendConnections {
      * cannot abandon sessions faster than a slow server ends them.
      */
     private Mono<Void> interruptInTurn(Connection closed) {
-        return turns.take(ConnectionTemplate.briefly(Mono.defer(() -> interrupt(closed))));
+        return turns.enqueue(ConnectionTemplate.startInterrupt(Mono.defer(() -> interrupt(closed))));
     }
 
     /** Sends a call on a new connection, because all others may be blocked. */

@@ -31,7 +31,7 @@ public class ConnectionTemplate<B extends Borrowed> {
     private static final Duration INTERRUPT = Duration.ofMillis(500);
 
     /** The time for the whole interrupt. It needs a new connection, which can take longer than a short reply timeout. */
-    public static final Duration LONGEST_INTERRUPT = Duration.ofSeconds(30);
+    public static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Logger LOG = Loggers.getLogger(ConnectionTemplate.class);
 
@@ -60,7 +60,7 @@ public class ConnectionTemplate<B extends Borrowed> {
      * Starts the interrupt of a statement that its client has given up, and waits briefly. The server does not notice a
      * closed socket while a statement waits for a lock, so the session would stay beside its successor. (G12)
      */
-    public static Mono<Void> briefly(Mono<Void> interrupt) {
+    public static Mono<Void> startInterrupt(Mono<Void> interrupt) {
         return Mono.defer(() -> interrupt
                 .doOnError(e -> LOG.debug("Could not interrupt an abandoned statement", e))
                 .onErrorComplete()

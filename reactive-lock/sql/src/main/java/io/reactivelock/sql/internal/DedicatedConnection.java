@@ -63,7 +63,7 @@ public final class DedicatedConnection {
         Mono<T> answered = timeouts.limit(statement)
                 .doOnError(TimeoutException.class, silent -> PooledConnections.reset(connection))
                 .onErrorResume(isUnusable, e -> drop(connection).then(abandon(connection, e)));
-        return Mono.fromFuture(turns.take(answered)::toFuture, true);
+        return Mono.fromFuture(turns.enqueue(answered)::toFuture, true);
     }
 
     private <T> Mono<T> abandon(Connection closed, Throwable error) {

@@ -46,7 +46,7 @@ public final class IdleConnectionValidator {
     }
 
     /** Starts the tests unless they are running. */
-    public void raise() {
+    public void start() {
         if (isRunning.compareAndSet(false, true)) {
             Flux.defer(() -> Flux.fromIterable(series.get()))
                     .flatMap(test -> Mono.defer(() -> next(test))

@@ -77,13 +77,13 @@ public enum MySqlFailure {
      * Returns whether a failure to connect lasts until the user, its password or the database is repaired.
      * r2dbc-mariadb wraps the server's refusal, and drops its number during MySQL's default authentication.
      */
-    public static boolean isRefusedLogin(Throwable failure, ToIntFunction<Throwable> numbers) {
+    public static boolean isLoginRejected(Throwable failure, ToIntFunction<Throwable> numbers) {
         Throwable cause = failure.getCause();
         return switch (numbers.applyAsInt(failure)) {
             case 1044, 1045, 1049, 1130, 1251, 1698, 1820, 1862, 3118, 3159, 4151 -> true;
             default ->
                 String.valueOf(failure.getMessage()).startsWith("Access denied for user")
-                        || (cause != null && isRefusedLogin(cause, numbers));
+                        || (cause != null && isLoginRejected(cause, numbers));
         };
     }
 

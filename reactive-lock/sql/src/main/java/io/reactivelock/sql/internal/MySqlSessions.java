@@ -20,13 +20,13 @@ public final class MySqlSessions {
 
     /**
      * Asks whether a transaction is open, for which MySQL has no variable. The first statement then fails with
-     * {@link #HAS_BEGUN}. Otherwise the second one undoes it.
+     * {@link #TRANSACTION_IN_PROGRESS}. Otherwise the second one undoes it.
      */
     public static final List<String> REQUIRE_NO_TRANSACTION =
             List.of("SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE");
 
     /** The number with which MySQL and MariaDB refuse to change a transaction that has begun. */
-    public static final int HAS_BEGUN = 1568;
+    public static final int TRANSACTION_IN_PROGRESS = 1568;
 
     /**
      * Stands in for a text that turns auto-commit on, in a transaction that has begun in that mode. On a bare session
@@ -74,7 +74,7 @@ public final class MySqlSessions {
     }
 
     /**
-     * Turns auto-commit on, and emits whether it was off. Fails with {@link #HAS_BEGUN} if a transaction is open.
+     * Turns auto-commit on, and emits whether it was off. Fails with {@link #TRANSACTION_IN_PROGRESS} if a transaction is open.
      *
      * @param isReportedOff whether the driver sees no auto-commit, or an open transaction
      */

@@ -9,7 +9,7 @@ public final class SerialQueue {
     private final AtomicReference<Mono<Void>> last = new AtomicReference<>(Mono.empty());
 
     /** Subscribes to the step after all earlier ones have ended. A cancel gives up its place. */
-    public <T> Mono<T> take(Mono<T> step) {
+    public <T> Mono<T> enqueue(Mono<T> step) {
         return Mono.defer(() -> {
             Sinks.Empty<Void> turn = Sinks.empty();
             Mono<Void> earlier = last.getAndSet(turn.asMono());

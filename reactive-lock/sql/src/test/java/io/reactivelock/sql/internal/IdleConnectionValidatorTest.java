@@ -21,7 +21,7 @@ class IdleConnectionValidatorTest {
         IdleConnectionValidator doubts = new IdleConnectionValidator(
                 borrowed -> (tests.incrementAndGet() <= 9 ? Mono.never() : Mono.just("answer")).doFirst(borrowed));
 
-        doubts.raise();
+        doubts.start();
         time.advanceTimeBy(Duration.ofSeconds(1));
         assertThat(tests).hasValue(10);
         time.advanceTimeBy(Duration.ofMinutes(1));
@@ -35,7 +35,7 @@ class IdleConnectionValidatorTest {
         IdleConnectionValidator.Test silent =
                 borrowed -> (tests.incrementAndGet() <= 3 ? Mono.never() : Mono.just("answer")).doFirst(borrowed);
 
-        new IdleConnectionValidator(() -> List.of(healthy, silent)).raise();
+        new IdleConnectionValidator(() -> List.of(healthy, silent)).start();
         time.advanceTimeBy(Duration.ofMinutes(1));
 
         assertThat(tests).hasValue(4);
@@ -46,8 +46,8 @@ class IdleConnectionValidatorTest {
         IdleConnectionValidator doubts =
                 new IdleConnectionValidator(borrowed -> Mono.never().doFirst(tests::incrementAndGet));
 
-        doubts.raise();
-        doubts.raise();
+        doubts.start();
+        doubts.start();
         time.advanceTimeBy(Duration.ofMinutes(1));
 
         assertThat(tests).hasValue(1);

@@ -186,7 +186,7 @@ public final class DeadConnectionDetector {
         if (silence.isProvenDead(silence.wire().map(lost::unanswered).orElse(0))) {
             giveUp(silence, "its packets are not acknowledged");
         } else if (!hadMissed && silence.missesPackets()) {
-            doubts.raise();
+            doubts.start();
         }
     }
 
@@ -203,7 +203,7 @@ public final class DeadConnectionDetector {
                 reason);
         // A lost lease says nothing about the network.
         if (hasConnection && !silence.isLeaseLost()) {
-            doubts.raise();
+            doubts.start();
         }
     }
 }

@@ -49,7 +49,7 @@ public final class SessionActivityProbe {
         }
         isAsking.set(true);
         due.forEach(Silence::asked);
-        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.LONGEST_INTERRUPT);
+        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
         new ConnectionTemplate<>(
                         Mono.defer(pool::beside).map(session -> new Probe(session, patient, pool::number)), patient)
                 .withConnection(other -> Flux.fromIterable(due)

@@ -54,7 +54,7 @@ public final class CheckedConnections {
     }
 
     public static synchronized FencedLeases<Connection> leasesOf(ConnectionFactory factory) {
-        ConnectionFactory database = PooledConnections.bare(factory);
+        ConnectionFactory database = PooledConnections.unwrap(factory);
         WeakReference<FencedLeases<Connection>> known = LEASES.get(database);
         FencedLeases<Connection> leases = known == null ? null : known.get();
         if (leases == null) {

@@ -19,7 +19,7 @@ enum Driver {
         if (!session.pool().isMySql()) {
             return POSTGRESQL;
         }
-        Object metadata = PooledConnections.bare(session.connection()).getMetadata();
-        return R2dbcDrivers.isOfMariaDb(metadata) ? MARIADB : MYSQL;
+        Object metadata = PooledConnections.unwrap(session.connection()).getMetadata();
+        return R2dbcDrivers.isMariaDbObject(metadata) ? MARIADB : MYSQL;
     }
 }

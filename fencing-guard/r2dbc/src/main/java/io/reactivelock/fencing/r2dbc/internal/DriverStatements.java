@@ -37,7 +37,7 @@ final class DriverStatements {
             // a fetch size would make the driver prepare a text of several statements
             return connection.createStatement(text).fetchSize(0);
         }
-        boolean sendsTypes = !isMySql && !sql.isOfUser() && R2dbcDrivers.isOfDriver(PooledConnections.bare(connection));
+        boolean sendsTypes = !isMySql && !sql.isOfUser() && R2dbcDrivers.isDriverObject(PooledConnections.unwrap(connection));
         Statement statement = connection.createStatement(sendsTypes ? WITHOUT_CASTS.of(text) : text);
         int index = 0;
         for (Object value : sql.values()) {

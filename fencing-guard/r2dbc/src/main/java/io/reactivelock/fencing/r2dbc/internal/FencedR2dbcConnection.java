@@ -83,7 +83,7 @@ final class FencedR2dbcConnection {
         this.isOfFramework = firstLook != null;
         this.current = chain.on(real, notes);
         this.state = new ConnectionState(
-                session().pool().isMySql() && !PooledConnections.bare(real).isAutoCommit());
+                session().pool().isMySql() && !PooledConnections.unwrap(real).isAutoCommit());
         notes.inherit(state.begun() == Begun.UNKNOWN);
         if (firstLook != null) {
             abandonment.track(
@@ -136,7 +136,7 @@ final class FencedR2dbcConnection {
 
     boolean isAutoCommit() {
         return state.step() == Step.HIDDEN_TRANSACTION
-                || PooledConnections.bare(real).isAutoCommit();
+                || PooledConnections.unwrap(real).isAutoCommit();
     }
 
     /** Answers the application. After a deadlock, only the guard still keeps auto-commit off. */
@@ -473,7 +473,7 @@ final class FencedR2dbcConnection {
 
     /** Closes this connection in place of its pool. One without a pool stays open, unless a framework would leak it. */
     Mono<Void> closeAfterCancel() {
-        isCancelled = isOfFramework || !R2dbcDrivers.isOfDriver(real);
+        isCancelled = isOfFramework || !R2dbcDrivers.isDriverObject(real);
         return isCancelled ? closing : Mono.empty();
     }
 

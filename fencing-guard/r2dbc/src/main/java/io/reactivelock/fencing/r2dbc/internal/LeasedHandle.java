@@ -123,7 +123,7 @@ final class LeasedHandle extends Handle {
 
     /** A commit between two texts would replace the count that the second asks for, so such a batch stays whole. */
     private List<Supplier<UserRequest>> partsOfBatch() {
-        if (texts.size() < 2 || statement.asksForCounts() || !MySqlDrivers.sendsTextsApart(connection.real())) {
+        if (texts.size() < 2 || statement.asksForCounts() || !MySqlDrivers.splitsBatches(connection.real())) {
             return List.of();
         }
         return texts.stream()

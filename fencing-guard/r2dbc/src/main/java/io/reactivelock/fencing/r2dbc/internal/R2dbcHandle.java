@@ -138,7 +138,7 @@ final class R2dbcHandle extends Handle {
 
     /** A pool's wrapper throws after its return, but a late statement must reach the gate and its warning. */
     static Connection receiver(Connection lent, Method method, RequestBarrier gate) {
-        return gate.isRevoked() && method.getDeclaringClass() == Connection.class ? PooledConnections.bare(lent) : lent;
+        return gate.isRevoked() && method.getDeclaringClass() == Connection.class ? PooledConnections.unwrap(lent) : lent;
     }
 
     /** Keeps the type of a publisher, because the interfaces of a driver declare Mono or Flux. */

@@ -70,16 +70,16 @@ public final class R2dbcPool implements SqlPool<Connection> {
     /** Bypasses the pool, whose connections may all be waiting for the statement that is to be interrupted. */
     @Override
     public Mono<SqlSession<Connection>> beside() {
-        return borrow(PooledConnections.bare(factory));
+        return borrow(PooledConnections.unwrap(factory));
     }
 
     @Override
     public Object source() {
-        return PooledConnections.bare(factory);
+        return PooledConnections.unwrap(factory);
     }
 
     static boolean hasDriver(ConnectionFactory factory) {
-        return R2dbcDrivers.isOfDriver(PooledConnections.bare(factory));
+        return R2dbcDrivers.isDriverObject(PooledConnections.unwrap(factory));
     }
 
     private Mono<SqlSession<Connection>> borrow(ConnectionFactory from) {

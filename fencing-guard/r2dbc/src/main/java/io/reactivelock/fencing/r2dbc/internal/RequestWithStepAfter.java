@@ -276,7 +276,7 @@ final class RequestWithStepAfter {
         return request.returnsKeys()
                 && driver == Driver.MARIADB
                 && request.statement().isOnly(StatementKind.WRITE)
-                && MySqlDrivers.productOf(PooledConnections.bare(session.connection()))
+                && MySqlDrivers.productOf(PooledConnections.unwrap(session.connection()))
                         .equalsIgnoreCase("MySQL");
     }
 

@@ -24,7 +24,7 @@ public final class MySqlDrivers {
      * or a keep-alive sends from another thread than the work.
      */
     public static void repairQueue(Connection connection) {
-        Connection bare = PooledConnections.bare(connection);
+        Connection bare = PooledConnections.unwrap(connection);
         if (isOfR2dbcMySql(bare) || wrapsR2dbcMySql(bare)) {
             DriverParts.REQUEST_QUEUE.reach(bare, () -> R2dbcMySqlInternals.synchronizeQueue(bare));
         }
@@ -75,7 +75,7 @@ public final class MySqlDrivers {
 
     /** Returns the session id in the server's greeting, or -1. A proxy that understands SQL sends an id of its own. */
     public static long handshakeSessionId(Connection connection) {
-        Connection bare = PooledConnections.bare(connection);
+        Connection bare = PooledConnections.unwrap(connection);
         if (bare instanceof BridgedConnection bridged) {
             return bridged.handshakeSessionId();
         }
@@ -93,17 +93,17 @@ public final class MySqlDrivers {
      * Tells whether the driver sends each text of a batch after the reply to the one before it. Only r2dbc-mariadb does,
      * unless it may join them. If a wrapper hides the driver, the batch stays whole, which is just as safe.
      */
-    public static boolean sendsTextsApart(Connection connection) {
-        Connection bare = PooledConnections.bare(connection);
+    public static boolean splitsBatches(Connection connection) {
+        Connection bare = PooledConnections.unwrap(connection);
         return R2dbcMariaDbInternals.DRIVER.owns(bare)
                 && DriverParts.MULTI_QUERIES
-                        .reach(bare, () -> R2dbcMariaDbInternals.sendsTextsApart(bare))
+                        .reach(bare, () -> R2dbcMariaDbInternals.splitsBatches(bare))
                         .orElse(false);
     }
 
     /** Tells whether r2dbc-mariadb runs an open transaction again after a lost connection. */
     public static boolean replaysTransactions(ConnectionFactory factory) {
-        ConnectionFactory bare = PooledConnections.bare(factory);
+        ConnectionFactory bare = PooledConnections.unwrap(factory);
         return (R2dbcMariaDbInternals.DRIVER.owns(bare)
                         || factory.getMetadata().getName().equalsIgnoreCase("MariaDB"))
                 && DriverParts.TRANSACTION_REPLAY

@@ -19,16 +19,16 @@ public final class PooledConnections {
     private PooledConnections() {}
 
     /** Returns the driver's connection below pools and other wrappers. */
-    public static Connection bare(Connection connection) {
+    public static Connection unwrap(Connection connection) {
         return connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner
-                ? bare(inner)
+                ? unwrap(inner)
                 : connection;
     }
 
     /** Returns the driver's factory below pools and other wrappers. */
-    public static ConnectionFactory bare(ConnectionFactory factory) {
+    public static ConnectionFactory unwrap(ConnectionFactory factory) {
         return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
-                ? bare(inner)
+                ? unwrap(inner)
                 : factory;
     }
 
@@ -43,29 +43,24 @@ public final class PooledConnections {
     private record Beside(ConnectionFactory pool) implements ConnectionFactory {
         @Override
         public Mono<Connection> create() {
-            return Mono.defer(() -> Mono.fromDirect(bare(pool).create()));
+            return Mono.defer(() -> Mono.fromDirect(unwrap(pool).create()));
         }
 
         @Override
         public ConnectionFactoryMetadata getMetadata() {
-            return bare(pool).getMetadata();
+            return unwrap(pool).getMetadata();
         }
     }
 
     /** Returns the socket of a connection, or warns once if a wrapper or another version hides it. */
-    public static Optional<DriverSocket> wire(Connection connection) {
-        Connection bare = bare(connection);
+    public static Optional<DriverSocket> socket(Connection connection) {
+        Connection bare = unwrap(connection);
         return bare instanceof BridgedConnection bridged ? bridged.wire() : R2dbcDrivers.wire(bare);
     }
 
     /** Drops the requests that a silent connection has not delivered, or warns if its socket is hidden. (A14) */
     public static void reset(Connection connection) {
-        wire(connection).ifPresent(DriverSocket::reset);
-    }
-
-    /** Interrupts a statement on PostgreSQL. If a wrapper hides the driver, the statement ends by itself. */
-    public static Mono<Void> cancelRequest(Connection connection) {
-        return PostgresDrivers.cancelRequest(bare(connection));
+        socket(connection).ifPresent(DriverSocket::reset);
     }
 
     /** Returns a connection to its pool, or {@linkplain #discard discards} it, and then runs the callback. */
@@ -85,7 +80,7 @@ public final class PooledConnections {
     public static Mono<Void> discard(Connection connection, ReplyTimeouts timeouts) {
         return Mono.create(sink -> {
             Context context = Context.of(sink.contextView());
-            Connection bare = bare(connection);
+            Connection bare = unwrap(connection);
             neverReuse(bare);
             Runnable done = sink::success;
             close(
@@ -98,7 +93,7 @@ public final class PooledConnections {
 
     /** Keeps the session of a {@code DedicatedConnection} from every later borrower, even after an orderly close. */
     public static void neverReuse(Connection connection) {
-        if (bare(connection) instanceof BridgedConnection bridged) {
+        if (unwrap(connection) instanceof BridgedConnection bridged) {
             bridged.markUnusable();
         }
     }
@@ -118,7 +113,7 @@ public final class PooledConnections {
      * return.
      */
     public static Mono<Void> abort(Connection connection, ReplyTimeouts timeouts) {
-        return discard(bare(connection), timeouts).doFirst(() -> reset(connection));
+        return discard(unwrap(connection), timeouts).doFirst(() -> reset(connection));
     }
 
     /**
@@ -131,7 +126,7 @@ public final class PooledConnections {
     private static void close(Connection connection, ReplyTimeouts timeouts, Context context, Runnable then) {
         Mono<Void> close = MySqlDrivers.close(connection);
         Closing closing = new Closing(timeouts, then);
-        (bare(connection) == connection ? close.subscribeOn(Schedulers.parallel()) : close)
+        (unwrap(connection) == connection ? close.subscribeOn(Schedulers.parallel()) : close)
                 .subscribe(null, closing::failed, closing::completed, context);
         timeouts.begin(closing);
     }

@@ -23,7 +23,8 @@ public final class PostgresDrivers {
     }
 
     /** Interrupts a statement. If a wrapper hides the driver, the statement ends by itself. */
-    static Mono<Void> cancelRequest(Connection bare) {
+    public static Mono<Void> cancelRequest(Connection connection) {
+        Connection bare = PooledConnections.unwrap(connection);
         if (bare instanceof BridgedConnection bridged) {
             return bridged.cancelRequest();
         }
@@ -37,7 +38,7 @@ public final class PostgresDrivers {
      * id of its own.
      */
     public static long handshakeSessionId(Connection connection) {
-        Connection bare = PooledConnections.bare(connection);
+        Connection bare = PooledConnections.unwrap(connection);
         if (bare instanceof BridgedConnection bridged) {
             return bridged.handshakeSessionId();
         }
@@ -49,7 +50,7 @@ public final class PostgresDrivers {
 
     /** Returns the payloads of the notifications on a channel, unless a wrapper hides the driver. */
     public static Optional<Flux<String>> notifications(Connection connection, String channel) {
-        Connection bare = PooledConnections.bare(connection);
+        Connection bare = PooledConnections.unwrap(connection);
         if (bare instanceof BridgedConnection bridged) {
             return bridged.notifications(channel);
         }

@@ -19,12 +19,12 @@ public final class R2dbcDrivers {
     private R2dbcDrivers() {}
 
     /** Tells whether a connection or a factory is that of a known driver for PostgreSQL, MariaDB or MySQL. */
-    public static boolean isOfDriver(Object part) {
-        return R2dbcPostgresInternals.DRIVER.owns(part) || isOfMariaDb(part) || R2dbcMySqlInternals.DRIVER.owns(part);
+    public static boolean isDriverObject(Object part) {
+        return R2dbcPostgresInternals.DRIVER.owns(part) || isMariaDbObject(part) || R2dbcMySqlInternals.DRIVER.owns(part);
     }
 
     /** Tells whether a connection, a factory or their metadata belong to r2dbc-mariadb. */
-    public static boolean isOfMariaDb(Object part) {
+    public static boolean isMariaDbObject(Object part) {
         return R2dbcMariaDbInternals.DRIVER.owns(part);
     }
 
@@ -33,12 +33,12 @@ public final class R2dbcDrivers {
         if (connection.getClass().getName().startsWith("io.r2dbc.pool.") && connection instanceof Wrapped<?> pooled) {
             return hasWrapper(pooled.unwrap());
         }
-        return !isOfDriver(connection);
+        return !isDriverObject(connection);
     }
 
     /** Tells whether a connection is known to keep its session, which r2dbc-mariadb replaces with several hosts. */
     public static boolean keepsSession(Connection connection) {
-        Connection bare = PooledConnections.bare(connection);
+        Connection bare = PooledConnections.unwrap(connection);
         return DriverParts.RECONNECTS
                 .reach(bare, () -> of(bare).keepsSession(bare))
                 .orElse(false);

@@ -61,7 +61,7 @@ final class R2dbcMariaDbInternals implements R2dbcDriver {
         return (Number) THREAD_ID.of(bare);
     }
 
-    static boolean sendsTextsApart(Connection bare) throws ReflectiveOperationException {
+    static boolean splitsBatches(Connection bare) throws ReflectiveOperationException {
         return Boolean.FALSE.equals(JOINS_TEXTS.of(OPTIONS_OF_CONNECTION.of(bare)));
     }
 

@@ -62,7 +62,7 @@ class HiddenPartTest {
     void anInterruptWarnsOfAHiddenDriver() { // G12
         assertWarnsOnce(
                 "hides its cancel request",
-                () -> PooledConnections.cancelRequest(connection()).block(PATIENCE));
+                () -> PostgresDrivers.cancelRequest(connection()).block(PATIENCE));
         assertWarnsOnce(
                 "hides the id of its session",
                 () -> assertThat(MySqlDrivers.handshakeSessionId(connection())).isNegative());

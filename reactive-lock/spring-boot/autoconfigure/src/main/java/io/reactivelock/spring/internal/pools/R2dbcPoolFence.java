@@ -118,7 +118,7 @@ final class R2dbcPoolFence extends PoolFence {
         }
         return (connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner)
                 ? mayBeAmong(inner, lent)
-                : !R2dbcDrivers.isOfDriver(connection);
+                : !R2dbcDrivers.isDriverObject(connection);
     }
 
     /** Asks a router for the connection of a writer, so that it does not choose a replica for a holder. */
@@ -168,7 +168,7 @@ final class R2dbcPoolFence extends PoolFence {
     }
 
     private Mono<GuardAccess> accessOf(Connection connection) {
-        Connection session = PooledConnections.bare(connection);
+        Connection session = PooledConnections.unwrap(connection);
         GuardAccess known = recall(session);
         return known != null ? Mono.just(known) : query(connection).map(answer -> learn(session, answer));
     }
