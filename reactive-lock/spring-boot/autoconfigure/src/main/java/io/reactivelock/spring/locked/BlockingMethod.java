@@ -47,7 +47,10 @@ record BlockingMethod(
             throws Throwable {
         if (held < wanted.size()) {
             return wanted.scope(held)
-                    .run(wanted.request(held), lease -> mayRun(lease) ? run(call, wanted, held + 1) : Optional.empty());
+                    .run(
+                            wanted.request(held),
+                            lease ->
+                                    job == null ? run(call, wanted, held + 1) : runIfClaimed(job, lease, call, wanted));
         }
         if (transactions == null) {
             return fence.run(() -> result.proceed(call));
@@ -66,8 +69,18 @@ record BlockingMethod(
         }
     }
 
-    private boolean mayRun(Lease lease) {
-        return job == null
-                || BlockingCalls.awaitUninterruptibly(job.claim(lease)).orElseThrow();
+    /** Runs a job under its only lock, unless the period has already run. */
+    private Optional<Object> runIfClaimed(
+            PeriodicJob job, Lease lease, ProxyMethodInvocation call, CallLocks<BlockingScope> wanted)
+            throws Throwable {
+        if (!BlockingCalls.awaitUninterruptibly(job.claim(lease)).orElseThrow()) {
+            return Optional.empty();
+        }
+        try {
+            return run(call, wanted, 1);
+        } catch (Throwable e) {
+            job.warnOfUnfinishedRun(e);
+            throw e;
+        }
     }
 }

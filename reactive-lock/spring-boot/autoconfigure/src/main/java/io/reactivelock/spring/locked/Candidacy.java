@@ -51,6 +51,10 @@ final class Candidacy {
         return isWithdrawn;
     }
 
+    boolean hasLeft() {
+        return campaign.isDisposed();
+    }
+
     /** Campaigns until a guard rejects a term's token, and then steps down and campaigns for a higher token. */
     void start(LeaderElection election) {
         campaign.update(Flux.defer(() -> election.campaign(request()))

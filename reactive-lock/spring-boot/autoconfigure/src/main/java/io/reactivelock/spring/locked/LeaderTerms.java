@@ -11,6 +11,7 @@ import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.internal.LockUse;
 import java.lang.reflect.Method;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -38,6 +39,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.Loggers;
 
 /** Participant in the elections of all {@link LeaderOnly} methods, from startup to shutdown. */
 final class LeaderTerms
@@ -227,6 +229,17 @@ final class LeaderTerms
     public void stop(Runnable callback) {
         running = false;
         withdraw().doFinally(end -> callback.run()).subscribe();
+        List<String> awaited = candidacies.entrySet().stream()
+                .filter(entry -> !entry.getValue().hasLeft())
+                .map(Map.Entry::getKey)
+                .toList();
+        if (!awaited.isEmpty()) {
+            Loggers.getLogger(LeaderOnly.class)
+                    .info(
+                            "Shutdown waits for running @LeaderOnly calls of the elections {}."
+                                    + " Stop endless work on ContextClosedEvent, or the wait lasts until the shutdown timeout",
+                            awaited);
+        }
     }
 
     @Override

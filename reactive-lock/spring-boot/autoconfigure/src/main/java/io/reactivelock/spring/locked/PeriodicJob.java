@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import org.springframework.core.annotation.AnnotatedElementUtils;
@@ -20,10 +21,12 @@ import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
 import org.springframework.scheduling.support.CronExpression;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
 
 /** The schedule of a {@link Locked#oncePerPeriod} method. Used only if {@code reactive-lock-recipes} is present. */
 record PeriodicJob(Method method, Scheduled trigger, OncePerPeriod once, RunningCalls calls) {
@@ -92,9 +95,28 @@ record PeriodicJob(Method method, Scheduled trigger, OncePerPeriod once, Running
         return once.claim(lease);
     }
 
-    /** Emits a value only if the method may run under the subscriber's lease. */
-    Mono<Boolean> ifClaimed() {
-        return Mono.deferContextual(context -> claim(Lease.current(context).orElseThrow()))
-                .filter(isClaimed -> isClaimed);
+    /** Runs a reactive method if it can claim the period under the subscriber's lease. */
+    <T> Flux<T> ifClaimed(Supplier<? extends Publisher<T>> work) {
+        return Flux.usingWhen(
+                Mono.deferContextual(context -> claim(Lease.current(context).orElseThrow()))
+                        .filter(isClaimed -> isClaimed),
+                claimed -> work.get(),
+                claimed -> Mono.empty(),
+                (claimed, error) -> Mono.fromRunnable(() -> warnOfUnfinishedRun(error)),
+                claimed -> Mono.fromRunnable(() -> warnOfUnfinishedRun(null)));
+    }
+
+    /**
+     * Logs a run that has used up its period. An outer {@code @Retryable} would hide the error, because its next attempt
+     * is skipped and so succeeds.
+     *
+     * @param error null after a cancellation
+     */
+    void warnOfUnfinishedRun(@Nullable Throwable error) {
+        Loggers.getLogger(Locked.class)
+                .warn(
+                        "Job {} {}. Its period counts as run, so only a retry inside the method can repeat the work",
+                        ClassUtils.getQualifiedMethodName(method),
+                        error == null ? "was cancelled" : "failed with " + error);
     }
 }

@@ -59,14 +59,14 @@ record ReactiveMethod(
         if (held < wanted.size()) {
             return wanted.scope(held).one(wanted.request(held), () -> one(wanted, held + 1, method));
         }
-        return job == null ? method.get() : job.ifClaimed().flatMap(claimed -> method.get());
+        return job == null ? method.get() : job.ifClaimed(method).singleOrEmpty();
     }
 
     private Flux<Object> many(CallLocks<LockScope> wanted, int held, Supplier<Flux<Object>> method) {
         if (held < wanted.size()) {
             return wanted.scope(held).many(wanted.request(held), () -> many(wanted, held + 1, method));
         }
-        return job == null ? method.get() : job.ifClaimed().flatMapMany(claimed -> method.get());
+        return job == null ? method.get() : job.ifClaimed(method);
     }
 
     private Mono<Object> proceedOne(ProxyMethodInvocation call) {

@@ -281,6 +281,50 @@ class OncePerPeriodTest {
         assertThat(output).contains("recorded for 2028-01-01T03:00:00Z, which is in the future");
     }
 
+    static class Unfinished {
+        @Scheduled(cron = "${cron}")
+        @Locked(name = "throws", oncePerPeriod = true)
+        public void blocking() {
+            throw new IllegalStateException("no paper");
+        }
+
+        @Scheduled(cron = "${cron}")
+        @Locked(name = "fails", oncePerPeriod = true)
+        public Mono<Void> reactive() {
+            return Mono.error(new IllegalStateException("no ink"));
+        }
+
+        @Scheduled(cron = "${cron}")
+        @Locked(name = "endless", oncePerPeriod = true)
+        public Flux<Integer> endless() {
+            return Flux.just(1).concatWith(Flux.never());
+        }
+
+        @Scheduled(cron = "${cron}")
+        @Locked(name = "succeeds", oncePerPeriod = true)
+        public Mono<Integer> succeeds() {
+            return Mono.just(1);
+        }
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOfARunThatARetryOrACancellationWouldHide(CapturedOutput output) {
+        Unfinished job = start(Unfinished.class).getBean(Unfinished.class);
+
+        Mono.fromRunnable(job::blocking).retry(1).block(PATIENCE);
+        job.reactive().retry(1).block(PATIENCE);
+        job.endless().blockFirst(PATIENCE);
+        assertThat(job.succeeds().flux().blockFirst(PATIENCE)).isOne();
+
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(output)
+                        .contains("Unfinished.blocking failed with java.lang.IllegalStateException: no paper")
+                        .contains("Unfinished.reactive failed with java.lang.IllegalStateException: no ink")
+                        .contains("Unfinished.endless was cancelled")
+                        .doesNotContain("Unfinished.succeeds"));
+    }
+
     static class YearOfJobs extends Job {
         @Scheduled(cron = "0 0 0 * * *", zone = BERLIN)
         @Locked(name = "midnight", oncePerPeriod = true)
