@@ -3,7 +3,7 @@ package io.reactivelock.pgguard;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.LeaseLostException;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.shared.internal.TurnLossCause;
 import io.reactivelock.vertx.VertxLease;
 import io.vertx.core.Future;
@@ -18,7 +18,7 @@ import reactor.core.publisher.Sinks;
 import reactor.util.context.ContextView;
 
 /** The leases of the guard's running {@code withLock} calls. The guard has no other way to find a token's lease. */
-final class HeldLeases implements Leases {
+final class HeldLeases implements LeaseLookup {
     private final Map<Holder, Held> held = new ConcurrentHashMap<>();
 
     /**
@@ -40,7 +40,7 @@ final class HeldLeases implements Leases {
     /** Registers the lease while the work runs. */
     <T> Future<T> during(VertxLease lease, Function<? super VertxLease, ? extends Future<T>> work) {
         Holder holder = lease.token().holder();
-        Held own = new Held(Leases.weakly(lease, VertxLease::remaining), Sinks.one(), 1);
+        Held own = new Held(LeaseLookup.weakly(lease, VertxLease::remaining), Sinks.one(), 1);
         held.merge(holder, own, (outer, inner) -> outer.plus(1));
         return Future.<T>future(begun -> work.apply(lease).onComplete(begun))
                 .onComplete(done -> held.computeIfPresent(holder, (same, entry) -> entry.plus(-1)));

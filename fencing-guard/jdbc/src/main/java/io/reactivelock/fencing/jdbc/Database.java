@@ -5,11 +5,11 @@ import io.reactivelock.Lease;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.Advances;
+import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.liveness.DeadConnectionDetector;
@@ -28,18 +28,18 @@ final class Database {
     private final Product product;
     private final JdbcPool pool;
     private final FencedLeases<JdbcSession> fenced = new FencedLeases<>();
-    private final Advances<?> advances = fenced.advances();
+    private final AdvanceRegistry<?> advances = fenced.advances();
     private final DeadConnectionDetector detector;
     private final SqlGuard<JdbcSession> guard;
 
     Database(Product product, JdbcPool pool) {
         this.product = product;
         this.pool = pool;
-        Advances.addPool(pool.source());
+        AdvanceRegistry.addPool(pool.source());
         fenced.use();
         CallRunner<JdbcSession> runner = new CallRunner<>(pool, pool.options(), fenced);
         this.detector = runner.detector();
-        this.guard = new SqlGuard<>(pool.source(), runner, Leases.IN_CONTEXT);
+        this.guard = new SqlGuard<>(pool.source(), runner, LeaseLookup.IN_CONTEXT);
     }
 
     Product product() {
@@ -64,7 +64,7 @@ final class Database {
         if (pendingCalls == null) {
             pendingCalls = notes.keep(detector.on(JdbcSession.ofCaller(pool, real)));
         }
-        pendingCalls.hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
+        pendingCalls.setLeaseLostCheck(() -> leases.stream().anyMatch(BoundLease::isLost));
         return pendingCalls;
     }
 
@@ -104,7 +104,7 @@ final class Database {
         for (BoundLease bound : leases) {
             Lease lease = bound.lease();
             if (!hasAdvancedInWholePool(place, lease) && !hasAdvanced(place, lease.name(), lease.token())) {
-                Advances.noteGrant(lease);
+                AdvanceRegistry.noteGrant(lease);
                 tokens.put(lease.name(), lease.token());
             }
         }

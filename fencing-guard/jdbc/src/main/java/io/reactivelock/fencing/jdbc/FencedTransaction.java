@@ -6,7 +6,7 @@ import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.Advances;
+import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionState;
@@ -117,7 +117,7 @@ final class FencedTransaction {
 
     /** Turns auto-commit off beyond the end of this transaction. */
     void stayManual() throws SQLException {
-        protocol.stayManual();
+        protocol.fence().stayManual();
         if (autoCommit == null) {
             real.setAutoCommit(false);
         } else {
@@ -183,7 +183,8 @@ final class FencedTransaction {
                 real.setAutoCommit(true);
             }
             try {
-                await(protocol.locate().then(Mono.defer(() -> advancing(address + protocol.place(), mayAsk, step))));
+                await(protocol.locateSchema()
+                        .then(Mono.defer(() -> advancing(address + protocol.schemaKey(), mayAsk, step))));
             } finally {
                 if (switches && !real.isClosed()) {
                     real.setAutoCommit(false);
@@ -199,9 +200,9 @@ final class FencedTransaction {
     private Mono<Void> advancing(
             String place, boolean mayAsk, Function<SortedMap<String, FencingToken>, Mono<Void>> step) {
         SortedMap<String, FencingToken> due = database.toAdvance(place, leases);
-        boolean asks = mayAsk && due.values().stream().anyMatch(Advances::hasAdvancedAnywhere);
+        boolean asks = mayAsk && due.values().stream().anyMatch(AdvanceRegistry::hasAdvancedAnywhere);
         return database.advancing(
-                () -> place, due, leases, asks ? protocol.lacking(due).flatMap(step) : step.apply(due));
+                () -> place, due, leases, asks ? protocol.missingTokens(due).flatMap(step) : step.apply(due));
     }
 
     /**
@@ -213,7 +214,7 @@ final class FencedTransaction {
         protocol.noteSnapshot(since);
         SortedMap<String, FencingToken> due = database.toAdvance(database.pool().place(real), leases);
         Mono<Void> advance = due.isEmpty() ? Mono.empty() : database.guard().advance(due);
-        orRollBack(() -> await(database.advancing(due, leases, advance).then(Mono.defer(protocol::locate))));
+        orRollBack(() -> await(database.advancing(due, leases, advance).then(Mono.defer(protocol::locateSchema))));
     }
 
     /** Prepares a statement inside the transaction. It queues behind an entry that the protocol has not waited for. */
@@ -241,7 +242,7 @@ final class FencedTransaction {
                 throw noted(own);
             }
             if (String.valueOf(e.getSQLState()).startsWith("08")) {
-                protocol.gate().markRollbackOnly(e); // a driver that reconnects would go on in a new session
+                protocol.markRollbackOnly(e); // a driver that reconnects would go on in a new session
             }
             throw e;
         }
@@ -258,7 +259,7 @@ final class FencedTransaction {
 
     /** Takes the step after a statement. The transaction is over afterwards, unless the application has one open. */
     void after(UserStatement statement, boolean hasFailed) throws SQLException {
-        if (!protocol.mayCommit(statement)) {
+        if (!protocol.fence().mayCommit(statement)) {
             orRollBack(this::requireNoLoss);
         }
         boolean staysOpen = ending(protocol.after(statement, hasFailed)).orElseThrow();
@@ -272,7 +273,8 @@ final class FencedTransaction {
 
     void commit() throws SQLException {
         orRollBack(this::requireNoLoss);
-        ending(protocol.commit(ofDriver(real::commit), ofDriver(real::rollback)).onErrorMap(protocol::ofCommit));
+        ending(protocol.commit(ofDriver(real::commit), ofDriver(real::rollback))
+                .onErrorMap(protocol::translateCommitError));
         noteCommit();
         restore();
     }
@@ -296,7 +298,7 @@ final class FencedTransaction {
                 }
             } catch (SQLException | RuntimeException second) {
                 suppress(e, second);
-                protocol.giveUp();
+                protocol.markUnusable();
             }
             restore();
             throw e;
@@ -328,7 +330,7 @@ final class FencedTransaction {
         Boolean own = autoCommit;
         autoCommit = null;
         isOver = true;
-        protocol.endTurns();
+        protocol.end();
         try {
             if (own != null && !protocol.isUnusable()) {
                 // The server is in auto-commit again, and a driver must learn that before it can skip a change.
@@ -339,7 +341,7 @@ final class FencedTransaction {
             }
         } catch (SQLException e) {
             LOG.warn("Could not restore auto-commit after a transaction under a lock, so the connection is evicted", e);
-            protocol.giveUp();
+            protocol.markUnusable();
         }
         if (protocol.isUnusable()) {
             session.sever();

@@ -85,7 +85,7 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     }
 
     @Override
-    public Mono<SqlSession<JdbcSession>> beside() {
+    public Mono<SqlSession<JdbcSession>> connectOutsidePool() {
         return open(JdbcCalls.THREADS, () -> {
             // Each login looks for the pool again, because a source may replace it to change the password.
             OutsidePool found = OutsidePool.of(source).orElse(null);

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.fencing.internal.Repeats;
+import io.reactivelock.fencing.internal.CancelBackoff;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -60,7 +60,7 @@ final class StatementCancel {
     }
 
     private void start() {
-        Repeats.after(INTERVAL)
+        CancelBackoff.after(INTERVAL)
                 .startWith(0L)
                 .concatMap(tick -> JdbcCalls.on(JdbcCalls.THREADS, this::send), 0)
                 .takeWhile(Boolean::booleanValue)

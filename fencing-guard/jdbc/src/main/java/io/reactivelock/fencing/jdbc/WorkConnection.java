@@ -33,7 +33,7 @@ final class WorkConnection extends ConnectionHandle {
         }
         sql.forEach(gate::inspect);
         List<BoundLease> leases = ThreadLeases.fencedBy(fence);
-        gate.pendingCalls().hurryIf(() -> leases.stream().anyMatch(BoundLease::isLost));
+        gate.pendingCalls().setLeaseLostCheck(() -> leases.stream().anyMatch(BoundLease::isLost));
         return StatementCancel.<@Nullable Object>atLoss(
                 leases,
                 session,
@@ -80,7 +80,7 @@ final class WorkConnection extends ConnectionHandle {
                 if (Boolean.FALSE.equals(argument)) { // auto-commit is off already
                     yield null;
                 }
-                throw gate.refuse(method);
+                throw gate.reject(method);
             }
         };
     }

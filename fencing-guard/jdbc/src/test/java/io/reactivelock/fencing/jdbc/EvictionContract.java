@@ -86,7 +86,10 @@ abstract class EvictionContract extends AnyPoolContract {
         try (PoolOfOne pool = open(driver.connections())) {
             long first = driver.sessionOf(pool);
 
-            giveBack(driver.sessions(pool).borrow().flatMap(SqlSession::second).block(PATIENCE));
+            giveBack(driver.sessions(pool)
+                    .borrow()
+                    .flatMap(SqlSession::openSecondSession)
+                    .block(PATIENCE));
 
             assertThat(driver.sessionOf(pool)).isNotEqualTo(first);
         }

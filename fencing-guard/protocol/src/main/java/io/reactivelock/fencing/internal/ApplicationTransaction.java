@@ -17,7 +17,6 @@ import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.TurnState;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
@@ -63,17 +62,26 @@ public final class ApplicationTransaction<C> {
     public static final String BOOKKEEPING = "to record a failure or a cancellation, write inside HeldLock.unfenced on"
             + " JDBC, or with contextWrite(R2dbcFencingGuard::unchecked) on R2DBC";
 
+    /** A transaction only moves forward through these states, and can skip some. */
+    private enum State {
+        ACTIVE,
+        MAY_HAVE_WRITTEN,
+        ROLLBACK_ONLY,
+        ENDED
+    }
+
     private final FencedLeases.Chain<C> chain;
     private final CallRunner<C> runner;
     private final SessionState notes;
-    private final MonitoredSession<C> link;
-    private final TransactionFence entries;
-    private final String what;
+    private final MonitoredSession<C> monitored;
+    private final TransactionFence fence;
+    private final String description;
     private final TransactionTurns turns = new TransactionTurns();
     private @Nullable Mono<StaleTokenException> successor;
-    private volatile RequestBarrier gate;
+    private volatile RequestBarrier barrier;
     private volatile long lastUse = now();
-    private volatile boolean mayHaveWritten;
+    private volatile State state = State.ACTIVE;
+    private volatile @Nullable Throwable rollbackCause;
 
     /** The Context of the guard's steps. The first step builds it for all, because each change copies a Context. */
     private volatile @Nullable Context ownContext;
@@ -87,19 +95,19 @@ public final class ApplicationTransaction<C> {
     }
 
     private ApplicationTransaction(
-            FencedLeases.Chain<C> chain, SessionState notes, String what, MonitoredSession<C> link) {
+            FencedLeases.Chain<C> chain, SessionState notes, String description, MonitoredSession<C> monitored) {
         this.chain = chain;
         this.runner = chain.guard().runner();
         this.notes = notes;
-        this.what = what;
-        this.link = link;
-        this.gate = newGate(UserStatement.NONE);
-        this.entries = chain.guard().fences().entries(link, what, chain.tokens(), notes);
+        this.description = description;
+        this.monitored = monitored;
+        this.barrier = newBarrier(UserStatement.NONE);
+        this.fence = chain.guard().fences().transactionFence(monitored, description, chain.tokens(), notes);
     }
 
     /** Returns the next transaction on the same connection, which must be usable. */
     public ApplicationTransaction<C> next() {
-        return new ApplicationTransaction<>(chain, notes, what, link);
+        return new ApplicationTransaction<>(chain, notes, description, monitored);
     }
 
     /** Returns monotonic milliseconds. Reactor reads the wall clock for every unit except nanoseconds. */
@@ -108,65 +116,88 @@ public final class ApplicationTransaction<C> {
     }
 
     /** Returns the gate of the application's requests. The commit and the rollback revoke it. */
-    public RequestBarrier gate() {
-        return gate;
+    public RequestBarrier barrier() {
+        return barrier;
     }
 
     /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
-    public RequestBarrier newGate(UserStatement statement) {
-        RequestBarrier created = new RequestBarrier(what, link.session(), link.pendingCalls(), false);
+    public RequestBarrier newBarrier(UserStatement statement) {
+        RequestBarrier created = new RequestBarrier(description, monitored.session(), monitored.pendingCalls(), false);
         created.cancelledIf(chain::isCancelled);
         created.explainWith(error -> explain(statement, error));
         return created;
     }
 
-    /** Refuses the requests of earlier statements from now on, ahead of a text that ends the transaction. */
-    public Mono<Void> renewGate() {
-        RequestBarrier old = gate;
-        return old.close().then(Mono.fromRunnable(() -> {
-            gate = newGate(UserStatement.NONE);
-            // The transaction is still the same, so an earlier refusal must still prevent its commit.
-            Optional.ofNullable(old.failure()).ifPresent(gate::markRollbackOnly);
-        }));
+    /** Replaces the barrier once its requests have ended. */
+    public Mono<Void> renewBarrier() {
+        return barrier.close().then(Mono.fromRunnable(() -> barrier = newBarrier(UserStatement.NONE)));
+    }
+
+    /** Returns the database-specific part of this transaction. */
+    public TransactionFence fence() {
+        return fence;
+    }
+
+    /** Prevents the commit. Later statements fail with the first cause that was recorded. */
+    public synchronized void markRollbackOnly(Throwable cause) {
+        if (rollbackCause == null) {
+            rollbackCause = cause;
+        }
+        moveTo(State.ROLLBACK_ONLY);
+    }
+
+    /** Returns the error that made the transaction rollback-only, or null. It remains available after the end. */
+    public @Nullable Throwable rollbackCause() {
+        return rollbackCause;
+    }
+
+    public boolean hasEnded() {
+        return state == State.ENDED;
+    }
+
+    private synchronized void moveTo(State next) {
+        if (next.compareTo(state) > 0) {
+            state = next;
+        }
     }
 
     public SqlSession<C> session() {
-        return link.session();
+        return monitored.session();
     }
 
     public boolean isUnusable() {
-        return link.isUnusable() || link.pendingCalls().isGivenUp();
+        return monitored.isUnusable() || monitored.pendingCalls().isGivenUp();
     }
 
     /** Notes that the session could not be restored, so that the guard sends nothing more. */
-    public void giveUp() {
-        link.markUnusable();
+    public void markUnusable() {
+        monitored.markUnusable();
     }
 
     /**
      * Finds the guard's schema unless it is known. Call it before the connection's first statement under a lease. A
      * session that may be in another schema by then, or whose transaction has failed, uses that of the pool.
      */
-    public Mono<Void> locate() {
+    public Mono<Void> locateSchema() {
         GuardSchemas schemas = runner.fenced().schemas();
-        String known = notes.schema() != null ? notes.schema() : schemas.of(link.session());
+        String known = notes.schema() != null ? notes.schema() : schemas.of(monitored.session());
         if (known != null) {
             found(known);
             // The guards of one pool share their schemas, so another one may have asked this session.
-            Mono<Void> question = runner.dialect().learnVersion(link);
+            Mono<Void> question = runner.dialect().learnVersion(monitored);
             return OptionalSteps.isNothing(question)
                     ? question
-                    : own(question.onErrorMap(e -> runner.dialect().translateGuardError(what, Stage.OPEN, e)));
+                    : own(question.onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e)));
         }
         Mono<String> ofSession = runner.dialect()
-                .locate(link)
-                .onErrorMap(e -> runner.dialect().translateGuardError(what, Stage.OPEN, e));
-        Mono<String> ofPool = Mono.justOrEmpty(schemas.ofPool()).switchIfEmpty(runner.locate(what));
+                .locate(monitored)
+                .onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e));
+        Mono<String> ofPool = Mono.justOrEmpty(schemas.ofPool()).switchIfEmpty(runner.locate(description));
         return own((notes.mayHaveLeftSchema()
                         ? ofPool.switchIfEmpty(ofSession)
                         : ofSession.switchIfEmpty(Mono.justOrEmpty(schemas.ofPool())))
                 .doOnNext(schema -> {
-                    schemas.record(link.session(), schema);
+                    schemas.record(monitored.session(), schema);
                     found(schema);
                 })
                 // A failed transaction answers no question, and must still be able to roll back or to recover.
@@ -178,84 +209,64 @@ public final class ApplicationTransaction<C> {
 
     private void found(String schema) {
         notes.foundSchema(schema);
-        link.qualifyWith(schema);
+        monitored.qualifyWith(schema);
     }
 
     /**
      * Emits the tokens that the fences of this database lack. A lease that has advanced through another pool may have
      * reached the same database, and only the fence can tell. The session must be in auto-commit.
      */
-    public Mono<SortedMap<String, FencingToken>> lacking(SortedMap<String, FencingToken> tokens) {
+    public Mono<SortedMap<String, FencingToken>> missingTokens(SortedMap<String, FencingToken> tokens) {
         SortedMap<String, FencingToken> lacking = new TreeMap<>();
         return own(Flux.fromIterable(tokens.entrySet())
-                        .concatMap(one -> link.row(entries.highestToken(one.getKey()))
+                        .concatMap(one -> monitored
+                                .row(fence.highestToken(one.getKey()))
                                 .filter(reply -> !Successors.isOwn(one.getValue(), reply.text()))
                                 .doOnNext(other -> lacking.put(one.getKey(), one.getValue())))
-                        .onErrorMap(e -> runner.dialect().translateGuardError(what, Stage.OPEN, e))
+                        .onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e))
                         .then())
                 .thenReturn(lacking);
     }
 
     /** Returns a name for the fences that this session uses, if the sessions of its pool use different ones. */
-    public String place() {
+    public String schemaKey() {
         return runner.fenced().schemas().isAmbiguous() ? String.valueOf(notes.schema()) : "";
     }
 
     /** Advances fences on this connection, for an application that must not borrow a second one. */
     public Mono<Void> advance(SortedMap<String, FencingToken> due) {
-        return own(reported(due, entries.advance(due)));
+        return own(reported(due, fence.advance(due)));
     }
 
     /** Advances like {@link #advance}, and enters the transaction of the driver's next statement. */
     public Mono<Void> open(SortedMap<String, FencingToken> due) {
-        return own(reported(due, entries.open(due)));
+        return own(reported(due, fence.open(due)));
     }
 
     /** Runs the application's begin. A refusal surfaces at the first statement, where frameworks do not wrap it. */
-    public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
+    public Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning) {
         if (beginning.setsIsolation()) {
             notes.choseLevel(beginning.isolation() == Isolation.REPEATABLE_READ);
         }
-        return own(Mono.defer(() -> entries.begin(link.pendingCalls().during(ofDriver), beginning)))
-                .onErrorResume(
-                        FencingException.class, refusal -> Mono.fromRunnable(() -> gate.markRollbackOnly(refusal)))
+        return own(Mono.defer(() -> fence.begin(monitored.pendingCalls().during(ofDriver), beginning)))
+                .onErrorResume(FencingException.class, refusal -> Mono.fromRunnable(() -> markRollbackOnly(refusal)))
                 .doOnSuccess(begun -> lastUse = now());
-    }
-
-    /** Lets the driver's own methods end this transaction, so that the driver forgets what it has noted for it. */
-    public void endThroughDriver() {
-        entries.endThroughDriver();
-    }
-
-    /** Notes that the application has turned auto-commit off, beyond the end of this transaction. */
-    public void stayManual() {
-        entries.stayManual();
-    }
-
-    /** Notes that the application has begun this transaction in auto-commit, before the guard saw the connection. */
-    public void adoptFromAutoCommit() {
-        entries.adoptFromAutoCommit();
-    }
-
-    /** Tells whether the server has ended this transaction, so that the bare session would be in auto-commit again. */
-    public boolean isUndone() {
-        return entries.isUndone();
     }
 
     /** Precedes the rollback at a close. The application has already got the error of a doomed transaction. */
     public void warnOfOpenWrites() {
-        if (mayHaveWritten && gate.failure() == null && !isUnusable() && !chain.isCancelled()) {
-            warnOfRollbackAtClose(what);
+        if (state == State.MAY_HAVE_WRITTEN && !isUnusable() && !chain.isCancelled()) {
+            warnOfRollbackAtClose(description);
         }
     }
 
     /** Some pools commit at the close, and a program that relies on that must not lose its writes in silence. */
-    public static void warnOfRollbackAtClose(String what) {
+    public static void warnOfRollbackAtClose(String description) {
         Loggers.getLogger(ApplicationTransaction.class)
                 .warn(
                         "{}: the connection was closed with an open transaction, which the guard rolls back even if"
                                 + " the pool would commit it; commit or roll back before the close",
-                        what);
+                        description);
     }
 
     private Mono<Void> reported(Map<String, FencingToken> due, Mono<Void> advance) {
@@ -273,9 +284,9 @@ public final class ApplicationTransaction<C> {
      * @param isAutoCommitStatement whether the session is in auto-commit
      */
     public void requireCheckable(UserStatement statement, boolean isAutoCommitStatement) {
-        String obstacle = entries.obstacle(statement, isAutoCommitStatement);
+        String obstacle = fence.obstacle(statement, isAutoCommitStatement);
         if (obstacle != null) {
-            throw new FencingGuardException(Kind.PERMANENT, what + ": " + obstacle, null);
+            throw new FencingGuardException(Kind.PERMANENT, description + ": " + obstacle, null);
         }
     }
 
@@ -294,12 +305,13 @@ public final class ApplicationTransaction<C> {
         List<TurnState> ofSender = chain.turnsIn(sender);
         List<TurnState> owning = owner == null ? chain.turnsIn(chain.context()) : ofSender;
         try {
-            turns.admit(ofSender, owning, statement, isAutoCommitStatement, owner, gate);
+            turns.admit(ofSender, owning, statement, isAutoCommitStatement, owner, this);
         } catch (StaleTokenException late) {
             return chain.guard().observed(Mono.error(late));
         }
-        return !isAutoCommitStatement && turns.mayBeBehind(ofSender, statement) && gate.failure() == null
-                ? dooming(turns.requireLatest(what, runner.dialect().keepsSnapshot(link, notes.chosenLevel())))
+        return !isAutoCommitStatement && turns.mayBeBehind(ofSender, statement) && rollbackCause == null
+                ? dooming(turns.requireLatest(
+                                description, runner.dialect().keepsSnapshot(monitored, notes.chosenLevel())))
                         .then(failIfRollbackOnly())
                 : Mono.empty();
     }
@@ -316,12 +328,13 @@ public final class ApplicationTransaction<C> {
     }
 
     /** Lets later turns start, because the transaction has ended. */
-    public void endTurns() {
+    public void end() {
+        moveTo(State.ENDED);
         turns.end();
     }
 
     private Throwable noteIfUnknown(Throwable error) {
-        if (error != gate.failure() && isMaybeCommitted(error)) {
+        if (error != rollbackCause && isMaybeCommitted(error)) {
             turns.noteUnknown(error);
         }
         return error;
@@ -334,17 +347,19 @@ public final class ApplicationTransaction<C> {
      */
     public Mono<Void> beforeAutoCommitStatement(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
-        mayHaveWritten |= statement.mayWrite();
+        if (statement.mayWrite()) {
+            moveTo(State.MAY_HAVE_WRITTEN);
+        }
         if (statement.opens()) {
             noteSnapshot(statement);
         }
         Mono<Void> step;
         if (statement.isPlain()) {
-            step = entries.advance(due);
+            step = fence.advance(due);
         } else if (isMaintenance(statement)) {
-            step = entries.beforeMaintenance(due);
+            step = fence.beforeMaintenance(due);
         } else {
-            step = entries.beforeAutoCommitStatement(statement, due, stopAutoCommit);
+            step = fence.beforeAutoCommitStatement(statement, due, stopAutoCommit);
         }
         return own(reported(due, step));
     }
@@ -354,16 +369,11 @@ public final class ApplicationTransaction<C> {
         return statement.isOnly(StatementKind.MAINTENANCE);
     }
 
-    /** Tells whether a prepared statement can commit by itself. */
-    public boolean mayCommit(UserStatement statement) {
-        return entries.mayCommit(statement);
-    }
-
     /** Tells whether {@link #after} must follow a statement. */
     public boolean needsStepAfter(UserStatement statement, boolean isAutoCommitStatement) {
         return isAutoCommitStatement
                 ? !statement.isPlain() && !isMaintenance(statement)
-                : entries.needsStepAfter(statement);
+                : fence.needsStepAfter(statement);
     }
 
     /**
@@ -378,9 +388,11 @@ public final class ApplicationTransaction<C> {
             // Even a doomed transaction must be able to roll back, so that it frees its locks.
             return Mono.empty();
         }
-        mayHaveWritten |= statement.mayWrite();
+        if (statement.mayWrite()) {
+            moveTo(State.MAY_HAVE_WRITTEN);
+        }
         noteSnapshot(statement);
-        Mono<Void> step = OptionalSteps.then(doom(), () -> entries.before(statement, isReadOnly, this::dooming));
+        Mono<Void> step = OptionalSteps.then(doom(), () -> fence.before(statement, isReadOnly, this::dooming));
         return OptionalSteps.then(step, this::doom);
     }
 
@@ -390,7 +402,7 @@ public final class ApplicationTransaction<C> {
     }
 
     private Mono<Void> doom() {
-        Throwable failure = gate.failure();
+        Throwable failure = rollbackCause;
         return failure == null ? Mono.empty() : Mono.error(failure);
     }
 
@@ -400,23 +412,23 @@ public final class ApplicationTransaction<C> {
      */
     private Mono<Void> dooming(Mono<Void> step) {
         return Mono.using(
-                        () -> gate.admit(null),
+                        () -> barrier.admit(null),
                         request -> own(step.onErrorResume(e -> ofSuccessor(e).flatMap(Mono::error)))
-                                .doOnError(gate::markRollbackOnly),
+                                .doOnError(this::markRollbackOnly),
                         RequestBarrier.Request::end)
                 .onErrorComplete();
     }
 
     /** Takes the step after a statement, and emits whether the application has an open transaction afterwards. */
     public Mono<Boolean> after(UserStatement statement, boolean hasFailed) {
-        if (link.isUnusable()) {
-            endTurns();
+        if (monitored.isUnusable()) {
+            turns.end();
             return Mono.just(false);
         }
         lastUse = now();
-        return Mono.defer(() -> entries.after(statement, hasFailed))
+        return Mono.defer(() -> fence.after(statement, hasFailed))
                 .onErrorResume(e -> {
-                    Throwable reported = noteIfUnknown(ofCommit(e));
+                    Throwable reported = noteIfUnknown(translateCommitError(e));
                     return rollBack(Mono.empty()).onErrorComplete().then(Mono.error(reported));
                 })
                 .flatMap(sequel -> switch (sequel) {
@@ -428,33 +440,33 @@ public final class ApplicationTransaction<C> {
                     }
                     case COMMIT ->
                         commit(Mono.empty(), Mono.empty())
-                                .onErrorMap(this::ofCommit)
+                                .onErrorMap(this::translateCommitError)
                                 .thenReturn(false);
                     case LEAVE -> rollBack(Mono.empty()).thenReturn(false);
                 });
     }
 
     /** Runs a check that the application asks for. */
-    public Mono<Void> ownCheck(Mono<Void> check) {
-        return entries.beforeOwnCheck()
+    public Mono<Void> runExplicitCheck(Mono<Void> check) {
+        return fence.beforeOwnCheck()
                 .then(check)
                 .onErrorResume(e -> explain(UserStatement.NONE, e).flatMap(Mono::error));
     }
 
     /** Checks the leases inside a transaction that something else commits next. */
     public Mono<Void> check() {
-        return own(Mono.defer(() -> OptionalSteps.then(runner.dialect().learnVersion(link), entries::check)));
+        return own(Mono.defer(() -> OptionalSteps.then(runner.dialect().learnVersion(monitored), fence::check)));
     }
 
     /** Revokes the gate, waits for the running requests, checks and commits. A failure rolls back. */
     public Mono<Void> commit(Mono<Void> ofDriver, Mono<Void> rollbackOfDriver) {
         return own(Mono.defer(() -> {
-                    Mono<Void> healthy = OptionalSteps.then(gate.closeNow(), this::doom);
+                    Mono<Void> healthy = OptionalSteps.then(barrier.closeNow(), this::doom);
                     Mono<Void> connected = OptionalSteps.then(healthy, this::requireSession);
                     return OptionalSteps.then(connected, () -> sendCommit(ofDriver));
                 })
                 .onErrorResume(error -> rollBack(rollbackOfDriver)
-                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(link)))
+                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(monitored)))
                         // Above READ COMMITTED, a changed fence first shows as a conflict, which invites a useless
                         // retry. A stale token replaces that error, unless the commit may have happened.
                         .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
@@ -463,7 +475,8 @@ public final class ApplicationTransaction<C> {
 
     private Mono<Void> sendCommit(Mono<Void> ofDriver) {
         notes.choseLevel(null);
-        Mono<Void> commit = entries.commit(link.pendingCalls().during(ofDriver)).doOnError(this::markIfUnknown);
+        Mono<Void> commit =
+                fence.commit(monitored.pendingCalls().during(ofDriver)).doOnError(this::markIfUnknown);
         if (!turns.exist()) {
             return commit;
         }
@@ -473,7 +486,7 @@ public final class ApplicationTransaction<C> {
 
     /** Frameworks translate the driver's exception by its type, so an unknown outcome only adds a marker. (E9) */
     private void markIfUnknown(Throwable error) {
-        if (!(error instanceof FencingException) && FencingException.hasUnknownOutcome(ofCommit(error))) {
+        if (!(error instanceof FencingException) && FencingException.hasUnknownOutcome(translateCommitError(error))) {
             FailureReason.OUTCOME_UNKNOWN.attachTo(error);
         }
     }
@@ -483,34 +496,37 @@ public final class ApplicationTransaction<C> {
      * nothing was committed. A COMMIT on the dead connection could only report an unknown outcome. (E9)
      */
     private Mono<Void> requireSession() {
-        if (!entries.hasEntered()) {
+        if (!fence.hasEntered()) {
             return Mono.empty();
         }
         // A slow statement is no silence, and a test after each would add to the load of a slow server. Under an ended
         // lease, its time may have been a pause of this process instead.
         boolean isTrusted = now() - lastUse < TRUSTED_MILLIS
-                || (link.pendingCalls().hasMovedWithin(TRUSTED_MILLIS) && !chain.hasEnded());
+                || (monitored.pendingCalls().hasMovedWithin(TRUSTED_MILLIS) && !chain.hasEnded());
         Mono<Boolean> isConnected = isTrusted
-                ? link.session().isConnected()
-                : link.send("SELECT 1").thenReturn(true).onErrorResume(e -> Mono.just(!link.isUnusable()));
+                ? monitored.session().isConnected()
+                : monitored.send("SELECT 1").thenReturn(true).onErrorResume(e -> Mono.just(!monitored.isUnusable()));
         return isConnected.flatMap(is -> {
             if (is) {
                 return Mono.empty();
             }
-            link.markUnusable();
-            return successor().flatMap(Mono::<Void>error).then(Mono.error(() -> FenceErrors.closedBeforeCommit(what)));
+            monitored.markUnusable();
+            return successor()
+                    .flatMap(Mono::<Void>error)
+                    .then(Mono.error(() -> FenceErrors.closedBeforeCommit(description)));
         });
     }
 
     /** Emits the error to report for a failed statement. A statement that may have committed is never called stale. */
     public Mono<Throwable> explain(UserStatement statement, Throwable error) {
-        Throwable reason = gate.failure();
+        Throwable reason = rollbackCause;
         if (reason != null) {
             return Mono.just(reason);
         }
-        Throwable explained = entries.explain(error);
-        return mayCommit(statement)
-                ? hasLostSession(explained).map(isLost -> isLost ? noteIfUnknown(ofCommit(explained)) : explained)
+        Throwable explained = fence.explain(error);
+        return fence.mayCommit(statement)
+                ? hasLostSession(explained)
+                        .map(isLost -> isLost ? noteIfUnknown(translateCommitError(explained)) : explained)
                 : ofSuccessor(explained);
     }
 
@@ -520,17 +536,17 @@ public final class ApplicationTransaction<C> {
      */
     private Mono<Throwable> ofSuccessor(Throwable error) {
         return hasLostSession(error)
-                .flatMap(isLost -> isLost && entries.hasEntered() ? successor() : Mono.empty())
-                .doOnNext(stale -> gate.markRollbackOnly(stale))
+                .flatMap(isLost -> isLost && fence.hasEntered() ? successor() : Mono.empty())
+                .doOnNext(stale -> markRollbackOnly(stale))
                 .cast(Throwable.class)
                 .defaultIfEmpty(error);
     }
 
     private Mono<Boolean> hasLostSession(Throwable error) {
         Throwable cause = error instanceof FencingGuardException && error.getCause() != null ? error.getCause() : error;
-        return (runner.dialect().isLost(cause) ? link.session().hasEnded() : Mono.just(false)).doOnNext(isLost -> {
+        return (runner.dialect().isLost(cause) ? monitored.session().hasEnded() : Mono.just(false)).doOnNext(isLost -> {
             if (isLost) {
-                link.markUnusable();
+                monitored.markUnusable();
             }
         });
     }
@@ -548,10 +564,11 @@ public final class ApplicationTransaction<C> {
      * wait is limited, and without an answer the caller reports the lost connection.
      */
     private Mono<StaleTokenException> findSuccessor() {
-        if (link.pendingCalls().isGivenUp()) {
+        if (monitored.pendingCalls().isGivenUp()) {
             return Mono.empty();
         }
-        return own(link.beside()
+        return own(monitored
+                        .secondConnection()
                         .withConnection(second -> {
                             second.qualifyWith(notes.schema());
                             return compare(second).onErrorComplete(e -> second.isCancelled());
@@ -563,14 +580,14 @@ public final class ApplicationTransaction<C> {
     }
 
     private Mono<Void> compare(MonitoredSession<?> over) {
-        return new Successors(chain.tokens()).compare(resource -> over.row(entries.highestToken(resource)));
+        return new Successors(chain.tokens()).compare(resource -> over.row(fence.highestToken(resource)));
     }
 
     /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */
-    public Throwable ofCommit(Throwable error) {
+    public Throwable translateCommitError(Throwable error) {
         Dialect dialect = runner.dialect();
         return !(error instanceof FencingException) && dialect.endsConnection(error)
-                ? dialect.translateUserError(what, Stage.COMMIT, error)
+                ? dialect.translateUserError(description, Stage.COMMIT, error)
                 : error;
     }
 
@@ -578,8 +595,8 @@ public final class ApplicationTransaction<C> {
      * Tells whether a look at the fences is pointless after a failed commit: the cause is known, or the link is dead.
      */
     private boolean isExplained(Throwable error) {
-        return error == gate.failure()
-                || link.isUnusable()
+        return error == rollbackCause
+                || monitored.isUnusable()
                 || error instanceof StaleTokenException
                 || (error instanceof FencingGuardException own && !own.isTransient());
     }
@@ -593,11 +610,13 @@ public final class ApplicationTransaction<C> {
     /** Revokes the gate, waits for the running requests, and rolls back. After an error, the connection is unusable. */
     public Mono<Void> rollBack(Mono<Void> ofDriver) {
         notes.choseLevel(null);
-        Mono<Void> rollBack = link.limit(gate.close())
-                .then(Mono.defer(() -> link.isUnusable()
+        Mono<Void> rollBack = monitored
+                .limit(barrier.close())
+                .then(Mono.defer(() -> monitored.isUnusable()
                         ? Mono.empty()
-                        : link.limit(entries.rollBack(link.pendingCalls().during(ofDriver)))))
-                .doOnError(e -> link.markUnusable())
+                        : monitored.limit(
+                                fence.rollBack(monitored.pendingCalls().during(ofDriver)))))
+                .doOnError(e -> monitored.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
                 .onErrorComplete(runner.dialect()::isLost);
         return turns.exist() ? rollBack.doOnTerminate(turns::end) : rollBack;
@@ -611,7 +630,7 @@ public final class ApplicationTransaction<C> {
     private Mono<Void> own(Mono<Void> step) {
         Mono<Void> reported = step.onErrorResume(error -> {
             Mono<Void> failed = Mono.error(error);
-            return (error == gate.failure() ? failed : chain.guard().observed(failed))
+            return (error == rollbackCause ? failed : chain.guard().observed(failed))
                     .onErrorMap(StaleTokenException.class, this::advised);
         });
         // The borrower's Context may contain an onErrorContinue, which must not skip a refusal. (G11)

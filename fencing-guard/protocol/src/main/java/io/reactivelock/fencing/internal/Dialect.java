@@ -12,13 +12,13 @@ import reactor.core.publisher.Mono;
 /** The errors and the transactions of one kind of database. */
 public interface Dialect {
     /** Translates a failure to get a connection. */
-    Throwable ofConnecting(String what, Throwable error);
+    Throwable ofConnecting(String description, Throwable error);
 
     /** Translates the error of the guard's own statement. Every database error becomes a guard exception. */
-    Throwable translateGuardError(String what, Stage stage, Throwable error);
+    Throwable translateGuardError(String description, Stage stage, Throwable error);
 
     /** Translates the error of a user's statement, if it concerns the fence, the transaction or the connection. */
-    Throwable translateUserError(String what, Stage stage, Throwable error);
+    Throwable translateUserError(String description, Stage stage, Throwable error);
 
     /** Tells whether a connection must be closed after an error, so that no later borrower gets it. */
     boolean endsConnection(Throwable error);
@@ -27,14 +27,14 @@ public interface Dialect {
     boolean isLost(Throwable error);
 
     /** Runs a call on a borrowed connection in auto-commit, or fails if it has a foreign transaction. */
-    <T> Mono<T> inAutoCommit(MonitoredSession<?> link, String what, Supplier<Mono<T>> call);
+    <T> Mono<T> inAutoCommit(MonitoredSession<?> monitored, String description, Supplier<Mono<T>> call);
 
     /**
      * Asks the server to stop the running statement of a borrowed connection. (T4, G12)
      *
      * @param isLast whether the connection closes next
      */
-    Mono<Void> interrupt(MonitoredSession<?> link, boolean isLast);
+    Mono<Void> interrupt(MonitoredSession<?> monitored, boolean isLast);
 
     SessionInspector inspector();
 
@@ -42,13 +42,13 @@ public interface Dialect {
     boolean isForeignTransaction(Throwable error);
 
     /** Asks the server for a foreign transaction, for a driver that does not know. Such a transaction never commits. */
-    <T> Mono<T> unlessInTransaction(MonitoredSession<?> link, String what, Mono<T> statements);
+    <T> Mono<T> unlessInTransaction(MonitoredSession<?> monitored, String description, Mono<T> statements);
 
     /** Returns the form of a transaction without a fence. After the start of the work, its begin rolls back first. */
-    GuardTransaction.Form unfenced(String what, Isolation level);
+    GuardTransaction.Plan unfenced(String description, Isolation level);
 
     /** Asks for the session's default level. */
-    Mono<Isolation> isolation(MonitoredSession<?> link);
+    Mono<Isolation> isolation(MonitoredSession<?> monitored);
 
     /** Tells whether a transaction can get its snapshot with a statement. */
     boolean mayTakeSnapshot(UserStatement statement);
@@ -58,7 +58,7 @@ public interface Dialect {
      *
      * @param isRepeatableRead the application's choice for this one transaction, if it has made one
      */
-    Mono<Boolean> keepsSnapshot(MonitoredSession<?> link, @Nullable Boolean isRepeatableRead);
+    Mono<Boolean> keepsSnapshot(MonitoredSession<?> monitored, @Nullable Boolean isRepeatableRead);
 
     /** Tells whether a user's text plainly ends the open transaction. */
     boolean endsTransaction(String sql);
@@ -71,13 +71,13 @@ public interface Dialect {
     String withRowCount(String sql, long rows);
 
     /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
-    Mono<String> locate(MonitoredSession<?> link);
+    Mono<String> locate(MonitoredSession<?> monitored);
 
     /**
      * Learns which routines the schema has, ahead of an entry that no {@link #locate} of this guard may have preceded.
      * A dialect that can repeat a call after a missing routine need not ask.
      */
-    default Mono<Void> learnVersion(MonitoredSession<?> link) {
+    default Mono<Void> learnVersion(MonitoredSession<?> monitored) {
         return Mono.empty();
     }
 
@@ -93,16 +93,16 @@ public interface Dialect {
     boolean lacksGuard(Throwable error);
 
     /** Reports the sessions that the server says it has ended, if any statement of the guard can end one. */
-    default void heard(Reply reply) {}
+    default void onReply(Reply reply) {}
 
     /** Rolls back, and restores the settings of the session. */
-    Mono<Void> rollBack(MonitoredSession<?> link);
+    Mono<Void> rollBack(MonitoredSession<?> monitored);
 
     /** Signals the error of a call, after deciding whether its connection still leads to the primary. (E18) */
-    <T> Mono<T> failed(MonitoredSession<?> link, Throwable error);
+    <T> Mono<T> failed(MonitoredSession<?> monitored, Throwable error);
 
     /** The first call of a JVM blocks while it reads its SQL from the class path. */
-    Fences fences(CallRunner<?> runner, Leases leases);
+    Fences fences(CallRunner<?> runner, LeaseLookup leases);
 
     Operations operations(CallRunner<?> runner);
 }

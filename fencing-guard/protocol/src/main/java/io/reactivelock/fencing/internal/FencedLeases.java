@@ -20,14 +20,14 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Picks the leases of a Context that a guard has fenced in one database, as {@link Advances} has recorded them. An
+ * Picks the leases of a Context that a guard has fenced in one database, as {@link AdvanceRegistry} has recorded them. An
  * application's own writes under these leases must pass the fence too. Thread-safe. (E23)
  *
  * @param <C> the driver's type of a connection
  */
 public final class FencedLeases<C> {
 
-    private final Advances<SqlGuard<C>> advances = new Advances<>();
+    private final AdvanceRegistry<SqlGuard<C>> advances = new AdvanceRegistry<>();
     private final GuardSchemas schemas = new GuardSchemas();
     private volatile boolean isUsed;
 
@@ -41,7 +41,7 @@ public final class FencedLeases<C> {
         return isUsed;
     }
 
-    public Advances<?> advances() {
+    public AdvanceRegistry<?> advances() {
         return advances;
     }
 
@@ -64,7 +64,7 @@ public final class FencedLeases<C> {
         }
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
         context.forEach((key, value) -> {
-            if (value instanceof Lease lease && Advances.optionsOf(lease.token()) != null) {
+            if (value instanceof Lease lease && AdvanceRegistry.optionsOf(lease.token()) != null) {
                 tokens.put(Objects.requireNonNull(lease.token().lock()), lease.token());
             }
         });
@@ -73,7 +73,7 @@ public final class FencedLeases<C> {
 
     /** Returns the options of the guard that has fenced one of the tokens of {@link #anywhere}. */
     public static FencingGuardOptions optionsOf(FencingToken token) {
-        return Objects.requireNonNull(Advances.optionsOf(token));
+        return Objects.requireNonNull(AdvanceRegistry.optionsOf(token));
     }
 
     /** Tells whether the sessions of the pool use different fences, so that a token can be in only some of them. */

@@ -14,7 +14,7 @@ import reactor.core.publisher.Mono;
 /** The guard's calls in one kind of database. {@code R2dbcFencingGuard} describes them. Invalid arguments throw. */
 public interface Fences {
     /** A call that waits for a fence, with its description for error messages. */
-    record Call<T>(String what, Mono<T> result) {}
+    record Call<T>(String description, Mono<T> result) {}
 
     Mono<Void> createSchema();
 
@@ -53,22 +53,25 @@ public interface Fences {
     Mono<Void> check(MonitoredSession<?> callers, Map<String, FencingToken> tokens);
 
     /** Returns the form of a guarded transaction, which records the operation unless it is null. */
-    GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation);
+    GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation);
 
     /**
      * Extends a write by the other leases of its chain, whose tokens are advanced. The transaction enters their
      * resources, and locks none of their fences, because it would then wait for the holder's own writes. (E23)
      */
-    GuardTransaction.Form entering(
-            GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others);
+    GuardTransaction.Plan entering(
+            GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others);
 
     /** Returns the forms of guarded transactions that also advance the fence, or null if a separate advance is due. */
     @Nullable
-    BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites();
+    BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites();
 
     /** Returns the statements for the transactions of an application under some leases. */
-    TransactionFence entries(
-            MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes);
+    TransactionFence transactionFence(
+            MonitoredSession<?> callers,
+            String description,
+            SortedMap<String, FencingToken> tokens,
+            SessionState notes);
 
     void requireWrite(String sql);
 

@@ -28,15 +28,15 @@ import reactor.util.context.Context;
  * @param <C> the driver's type of a connection
  */
 public final class GuardTransaction<C> {
-    private final Form form;
-    private final MonitoredSession<C> link;
+    private final Plan plan;
+    private final MonitoredSession<C> monitored;
     private final Dialect dialect;
     private final FencedLeases<C> fenced;
     private final Context context;
     private final Interrupts interrupts;
     private Supplier<Disposable> keepAlive = Disposables::disposed;
     private @Nullable FencingToken checked;
-    private volatile @Nullable RequestBarrier gate;
+    private volatile @Nullable RequestBarrier barrier;
     private boolean refusesEndings;
     private boolean hasLockTimeout;
     private @Nullable Sql last;
@@ -47,36 +47,38 @@ public final class GuardTransaction<C> {
     /**
      * The statements that begin a transaction, and commit exactly that transaction.
      *
-     * @param what the description of the operation, for error messages
+     * @param description the description of the operation, for error messages
      * @param open begins the transaction, and emits whether the work must run
      */
-    public record Form(
-            String what,
+    public record Plan(
+            String description,
             Function<GuardTransaction<?>, Mono<Boolean>> open,
             Function<GuardTransaction<?>, Mono<?>> commit) {
 
         /** Adds a step between the begin and the work. */
-        public Form afterOpen(Function<GuardTransaction<?>, Mono<Void>> step) {
-            return new Form(
-                    what,
+        public Plan afterOpen(Function<GuardTransaction<?>, Mono<Void>> step) {
+            return new Plan(
+                    description,
                     transaction -> open.apply(transaction).delayUntil(isToRun -> step.apply(transaction)),
                     commit);
         }
 
         /** Adds a step between the work and the commit. */
-        public Form beforeCommit(Function<GuardTransaction<?>, Mono<Void>> step) {
-            return new Form(
-                    what, open, transaction -> step.apply(transaction).then(transaction.unlessCancelled(commit)));
+        public Plan beforeCommit(Function<GuardTransaction<?>, Mono<Void>> step) {
+            return new Plan(
+                    description,
+                    open,
+                    transaction -> step.apply(transaction).then(transaction.unlessCancelled(commit)));
         }
     }
 
-    GuardTransaction(Form form, MonitoredSession<C> link, CallRunner<C> runner, Context context) {
-        this.form = form;
-        this.link = link;
+    GuardTransaction(Plan plan, MonitoredSession<C> monitored, CallRunner<C> runner, Context context) {
+        this.plan = plan;
+        this.monitored = monitored;
         this.dialect = runner.dialect();
         this.fenced = runner.fenced();
         this.context = context;
-        this.interrupts = new Interrupts(link);
+        this.interrupts = new Interrupts(monitored);
     }
 
     /** Runs work to its end, because a cancel after its first value would skip its remaining statements. */
@@ -96,8 +98,8 @@ public final class GuardTransaction<C> {
         }
     }
 
-    public MonitoredSession<C> link() {
-        return link;
+    public MonitoredSession<C> monitored() {
+        return monitored;
     }
 
     /** Returns the subscriber's own Context. */
@@ -121,12 +123,12 @@ public final class GuardTransaction<C> {
     }
 
     /** Tells whether a user's work has had the connection, and so could have ended the transaction. */
-    public boolean wasLent() {
-        return gate != null;
+    public boolean hasStartedWork() {
+        return barrier != null;
     }
 
     boolean isWorkRunning() {
-        RequestBarrier ofWork = gate;
+        RequestBarrier ofWork = barrier;
         return ofWork != null && !ofWork.isRevoked();
     }
 
@@ -151,7 +153,7 @@ public final class GuardTransaction<C> {
 
     /** Fails unless each token is the highest of its resource. This step locks nothing. */
     public Mono<Void> compare(SortedMap<String, FencingToken> tokens, Function<String, FenceCall> highestToken) {
-        return new Successors(tokens).compare(resource -> link.row(highestToken.apply(resource)));
+        return new Successors(tokens).compare(resource -> monitored.row(highestToken.apply(resource)));
     }
 
     /**
@@ -159,14 +161,16 @@ public final class GuardTransaction<C> {
      * failure closes the connection and does not fail the call.
      */
     public void cleanUpWith(Mono<Void> step) {
-        cleanUp = Mono.defer(() -> link.isUnusable() ? Mono.empty() : step)
-                .doOnError(e -> link.markUnusable())
+        cleanUp = Mono.defer(() -> monitored.isUnusable() ? Mono.empty() : step)
+                .doOnError(e -> monitored.markUnusable())
                 .onErrorComplete();
     }
 
     /** Sends a commit, behind the statement of {@link #sendWithCommit}. */
     public Mono<Reply> sendCommit(String commit) {
-        return last == null ? link.send(commit) : MonitoredSession.pipeline(link.send(last), link.send(commit));
+        return last == null
+                ? monitored.send(commit)
+                : MonitoredSession.pipeline(monitored.send(last), monitored.send(commit));
     }
 
     /**
@@ -175,17 +179,17 @@ public final class GuardTransaction<C> {
      */
     <T> Mono<T> duringWork(Mono<T> statements) {
         return Mono.defer(() -> {
-            RequestBarrier.Request request = Objects.requireNonNull(gate).admit(null);
+            RequestBarrier.Request request = Objects.requireNonNull(barrier).admit(null);
             return statements.doOnTerminate(request::end).cache();
         });
     }
 
     <T> Mono<T> run(Function<GuardTransaction<C>, Mono<T>> body) {
-        link.cancellation().subscribe(null, cancelled -> interrupts.start());
-        return Mono.defer(() -> form.open().apply(this))
-                .onErrorMap(e -> dialect.translateGuardError(form.what(), Stage.OPEN, e))
+        monitored.cancellation().subscribe(null, cancelled -> interrupts.start());
+        return Mono.defer(() -> plan.open().apply(this))
+                .onErrorMap(e -> dialect.translateGuardError(plan.description(), Stage.OPEN, e))
                 // A failed begin can repeat on another connection. The work must not run twice. (A13)
-                .doOnNext(isToRun -> link.forbidRepeat())
+                .doOnNext(isToRun -> monitored.forbidRepeat())
                 .flatMap(isToRun -> isToRun ? body.apply(this) : Mono.empty())
                 .singleOptional()
                 .flatMap(value -> commit().then(cleanUp).then(Mono.justOrEmpty(value)))
@@ -194,20 +198,22 @@ public final class GuardTransaction<C> {
 
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
     <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
-        RequestBarrier gate = new RequestBarrier(form.what(), link.session(), link.pendingCalls(), true);
-        gate.cancelledIf(link::isCancelled);
-        this.gate = gate;
+        RequestBarrier barrier =
+                new RequestBarrier(plan.description(), monitored.session(), monitored.pendingCalls(), true);
+        barrier.cancelledIf(monitored::isCancelled);
+        this.barrier = barrier;
         if (refusesEndings) {
-            gate.refuseTexts(dialect::endsTransaction);
+            barrier.refuseTexts(dialect::endsTransaction);
         }
         Disposable signs = keepAlive.get();
-        Mono<T> value = firstValue(link.session().handle(gate), work);
+        Mono<T> value = firstValue(monitored.session().handle(barrier), work);
         // The work gets the subscriber's own Context back, in which its onErrorContinue still applies. (G11)
-        return link.unlessCancelled(value.contextWrite(ofProtocol -> context))
+        return monitored
+                .unlessCancelled(value.contextWrite(ofProtocol -> context))
                 .materialize()
                 .flatMap(end -> {
                     signs.dispose();
-                    return afterWork(gate, end);
+                    return afterWork(barrier, end);
                 });
     }
 
@@ -215,10 +221,10 @@ public final class GuardTransaction<C> {
      * Delays the work's outcome until its last request has ended, so that none arrives behind the commit or the
      * rollback. After a failure those requests will be rolled back anyway, so they are interrupted. (E22)
      */
-    private <T> Mono<T> afterWork(RequestBarrier gate, Signal<T> end) {
-        boolean isQuiet = gate.revoke();
+    private <T> Mono<T> afterWork(RequestBarrier barrier, Signal<T> end) {
+        boolean isQuiet = barrier.revoke();
         hasFailedWork = end.isOnError();
-        Throwable failure = hasFailedWork ? end.getThrowable() : gate.misuse();
+        Throwable failure = hasFailedWork ? end.getThrowable() : barrier.misuse();
         Mono<T> outcome = failure == null ? Mono.justOrEmpty(end.get()) : fail(failure);
         if (isQuiet) {
             return outcome;
@@ -226,7 +232,8 @@ public final class GuardTransaction<C> {
         if (failure != null) {
             interrupts.start();
         }
-        return link.limit(gate.quiet())
+        return monitored
+                .limit(barrier.quiet())
                 .onErrorResume(timeout -> fail(failure == null ? outlasted(timeout) : failure))
                 .then(outcome);
     }
@@ -234,7 +241,7 @@ public final class GuardTransaction<C> {
     private FencingGuardException outlasted(Throwable timeout) {
         String message = ": a statement outlasted the work, so nothing was committed: " + timeout.getMessage()
                 + "; let the work wait for all its statements";
-        return new FencingGuardException(Kind.TRANSIENT, form.what() + message, null);
+        return new FencingGuardException(Kind.TRANSIENT, plan.description() + message, null);
     }
 
     /**
@@ -243,21 +250,22 @@ public final class GuardTransaction<C> {
      * reply has an unknown outcome. (E9)
      */
     private Mono<?> commit() {
-        Mono<Boolean> isConnected =
-                interrupts.end().then(link.pendingCalls().during(link.session().isConnected()));
+        Mono<Boolean> isConnected = interrupts
+                .end()
+                .then(monitored.pendingCalls().during(monitored.session().isConnected()));
         return isConnected.flatMap(connected -> {
-            if (link.isCancelled()) {
-                return link.unlessCancelled(Mono.never());
+            if (monitored.isCancelled()) {
+                return monitored.unlessCancelled(Mono.never());
             }
-            if (!connected || link.isUnusable()) {
-                link.markUnusable();
-                return Mono.error(FenceErrors.closedBeforeCommit(form.what()));
+            if (!connected || monitored.isUnusable()) {
+                monitored.markUnusable();
+                return Mono.error(FenceErrors.closedBeforeCommit(plan.description()));
             }
             String resource = checked == null ? null : checked.lock();
-            Mono<?> commit = form.commit().apply(this).doFirst(link::committing);
-            return wasLent() && fenced.isUsed()
-                    ? fenced.checkBeforeCommit(link.session().connection(), context, resource)
-                            .onErrorMap(e -> dialect.translateGuardError(form.what(), Stage.OPEN, e))
+            Mono<?> commit = plan.commit().apply(this).doFirst(monitored::committing);
+            return hasStartedWork() && fenced.isUsed()
+                    ? fenced.checkBeforeCommit(monitored.session().connection(), context, resource)
+                            .onErrorMap(e -> dialect.translateGuardError(plan.description(), Stage.OPEN, e))
                             .then(unlessCancelled(same -> commit))
                     : commit;
         });
@@ -265,7 +273,7 @@ public final class GuardTransaction<C> {
 
     /** Looks for a cancel again after a wait, because the caller may have heard of a lost lease by then. (B7) */
     private Mono<?> unlessCancelled(Function<GuardTransaction<?>, Mono<?>> commit) {
-        return Mono.defer(() -> link.isCancelled() ? link.unlessCancelled(Mono.never()) : commit.apply(this));
+        return Mono.defer(() -> monitored.isCancelled() ? monitored.unlessCancelled(Mono.never()) : commit.apply(this));
     }
 
     /**
@@ -273,8 +281,8 @@ public final class GuardTransaction<C> {
      * cancel they go on until its reply, because it can queue behind a statement that nobody reads any more.
      */
     private <T> Mono<T> rollBack(Throwable failure) {
-        return (link.isCancelled() ? Mono.<Void>empty() : interrupts.end())
-                .then(Mono.defer(() -> link.isUnusable() ? Mono.empty() : dialect.rollBack(link)))
+        return (monitored.isCancelled() ? Mono.<Void>empty() : interrupts.end())
+                .then(Mono.defer(() -> monitored.isUnusable() ? Mono.empty() : dialect.rollBack(monitored)))
                 .then(cleanUp)
                 .thenReturn(failure)
                 .onErrorResume(e -> Mono.just(notRolledBack(failure, e)))
@@ -284,13 +292,13 @@ public final class GuardTransaction<C> {
 
     /** Gives up a connection whose transaction may still be open. The server rolls it back when the session ends. */
     private Throwable notRolledBack(Throwable failure, Throwable error) {
-        link.markUnusable();
+        monitored.markUnusable();
         if (explainsLoss && hasFailedWork && !interrupts.wasSent()) {
-            String message = form.what() + ": connection lost before the commit: " + failure + "; try again";
+            String message = plan.description() + ": connection lost before the commit: " + failure + "; try again";
             return new FencingGuardException(Kind.TRANSIENT, message, failure);
         }
         // a driver can reuse one exception for all lost connections, and it cannot suppress itself
-        if (error != failure && !link.isCancelled()) {
+        if (error != failure && !monitored.isCancelled()) {
             failure.addSuppressed(error);
         }
         return failure;

@@ -18,19 +18,19 @@ final class Interrupts {
     /** The time for a statement to finish by itself. Most do, and an interrupt needs a new connection. */
     private static final Duration INTERVAL = Duration.ofMillis(50);
 
-    private final MonitoredSession<?> link;
+    private final MonitoredSession<?> monitored;
     private final Sinks.Empty<Void> ended = Sinks.empty();
     private volatile boolean wasSent;
     private @Nullable Mono<Void> requests;
     private boolean hasEnded;
 
-    Interrupts(MonitoredSession<?> link) {
-        this.link = link;
+    Interrupts(MonitoredSession<?> monitored) {
+        this.monitored = monitored;
     }
 
     synchronized void start() {
         if (requests == null && !hasEnded) {
-            requests = Repeats.after(INTERVAL)
+            requests = CancelBackoff.after(INTERVAL)
                     .takeUntilOther(ended.asMono())
                     .concatMap(tick -> sendOne(), 0)
                     .then()
@@ -41,8 +41,8 @@ final class Interrupts {
 
     private Mono<Void> sendOne() {
         wasSent = true;
-        return link.interrupt(false).onErrorResume(e -> {
-            link.markUnusable(); // the interrupt may still arrive
+        return monitored.interrupt(false).onErrorResume(e -> {
+            monitored.markUnusable(); // the interrupt may still arrive
             LOG.debug("Could not interrupt a statement; its connection is closed", e);
             return Mono.empty();
         });
@@ -62,7 +62,7 @@ final class Interrupts {
             return Mono.empty();
         }
         ended.tryEmitEmpty();
-        return link.isUnusable() ? ConnectionTemplate.startInterrupt(started) : started;
+        return monitored.isUnusable() ? ConnectionTemplate.startInterrupt(started) : started;
     }
 
     boolean wasSent() {

@@ -41,7 +41,7 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
 
     /** If the tokens have several leases, the first to expire counts. */
     public static KeepAlive of(
-            Leases leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
+            LeaseLookup leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
         Supplier<Duration> first = null;
         for (FencingToken token : tokens) {
             Supplier<Duration> lease = leases.remaining(context, token);

@@ -101,7 +101,7 @@ public final class MonitoredSession<C> extends Borrowed {
                                     ? statement
                                     : statement.withText(dialect.qualified(statement.text(), known))));
                 }))
-                .doOnNext(dialect::heard);
+                .doOnNext(dialect::onReply);
     }
 
     /** Sets the schema of the guard's names. Without one, the session looks for them as for any other name. */
@@ -200,10 +200,10 @@ public final class MonitoredSession<C> extends Borrowed {
     }
 
     /** Returns a lender of connections beside this one. */
-    public ConnectionTemplate<MonitoredSession<C>> beside() {
+    public ConnectionTemplate<MonitoredSession<C>> secondConnection() {
         ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
         return new ConnectionTemplate<>(
-                session.second().map(second -> new MonitoredSession<>(second, dialect, patient)), patient);
+                session.openSecondSession().map(second -> new MonitoredSession<>(second, dialect, patient)), patient);
     }
 
     @Override

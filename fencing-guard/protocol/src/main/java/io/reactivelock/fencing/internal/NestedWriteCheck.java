@@ -32,22 +32,24 @@ public record NestedWriteCheck(Object database, String resource) {
     }
 
     /** Rejects the call if its Context has the mark. */
-    public <T> Mono<T> refuseInside(String what, Mono<T> call) {
-        return Mono.deferContextual(context -> context.hasKey(this) ? Mono.error(nested(what)) : call);
+    public <T> Mono<T> rejectInside(String description, Mono<T> call) {
+        return Mono.deferContextual(context -> context.hasKey(this) ? Mono.error(nested(description)) : call);
     }
 
     /** Rejects the call if its Context has the mark of any of the resources. */
-    public static <T> Mono<T> refuseInside(Object database, Collection<String> resources, String what, Mono<T> call) {
+    public static <T> Mono<T> rejectInside(
+            Object database, Collection<String> resources, String description, Mono<T> call) {
         return Mono.deferContextual(context ->
                 resources.stream().anyMatch(resource -> context.hasKey(new NestedWriteCheck(database, resource)))
-                        ? Mono.error(nested(what))
+                        ? Mono.error(nested(description))
                         : call);
     }
 
-    private static FencingGuardException nested(String what) {
+    private static FencingGuardException nested(String description) {
         return new FencingGuardException(
                 Kind.PERMANENT,
-                what + ": would wait for itself inside a write to the same resource; use that write's connection",
+                description
+                        + ": would wait for itself inside a write to the same resource; use that write's connection",
                 null);
     }
 }

@@ -22,22 +22,22 @@ public interface Operations {
     /** The statements of one id. */
     interface Operation {
         /** Describes the operation, for error messages. */
-        String what();
+        String description();
 
         /** Stores the id in a caller's transaction unless it is stored, after a wait for a running attempt. */
-        Mono<Start> begin(MonitoredSession<?> link);
+        Mono<Start> begin(MonitoredSession<?> monitored);
 
         /** Begins a transaction without a fence, and does the job of {@link #begin} in the same round trip. */
         Mono<Start> open(GuardTransaction<?> transaction, Isolation level);
 
         /** Stores the result, or fails. */
-        Mono<?> store(MonitoredSession<?> link, String result, int maxResult);
+        Mono<?> store(MonitoredSession<?> monitored, String result, int maxResult);
 
         /** Stores the result of a transaction at any level, with its commit if that saves a round trip. */
         Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult);
 
         /** Emits the committed result, if there is one. It waits for no attempt, and needs no transaction. */
-        Mono<String> lookUp(MonitoredSession<?> link);
+        Mono<String> lookUp(MonitoredSession<?> monitored);
     }
 
     /**

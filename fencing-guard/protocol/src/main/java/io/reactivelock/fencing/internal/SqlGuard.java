@@ -50,7 +50,7 @@ import reactor.util.context.ContextView;
  * inside a check   check or write meets a token above the fence  that of the caller   nobody
  * }</pre>
  *
- * <p>{@link Advances} also knows the leases under which the application's own writes are checked. Each route with a
+ * <p>{@link AdvanceRegistry} also knows the leases under which the application's own writes are checked. Each route with a
  * commit before the work adds its lease there, through {@link #fenced}.
  *
  * @param <C> the driver's type of a connection
@@ -59,7 +59,7 @@ public final class SqlGuard<C> {
     private final Object database;
     private final CallRunner<C> runner;
     private final Fences fences;
-    private final Leases leases;
+    private final LeaseLookup leases;
     private final FencedLeases<C> chains;
     private final GuardObservation observation;
     private final TextCache<UserStatement> singleTexts;
@@ -70,7 +70,7 @@ public final class SqlGuard<C> {
      *
      * @param database the application's pool, which identifies the fences
      */
-    public SqlGuard(Object database, CallRunner<C> runner, Leases leases) {
+    public SqlGuard(Object database, CallRunner<C> runner, LeaseLookup leases) {
         this(database, runner, leases, new FencedLeases<>());
     }
 
@@ -79,7 +79,7 @@ public final class SqlGuard<C> {
      *
      * @param chains the leases that each write enters besides its own, if its Context has them
      */
-    public SqlGuard(Object database, CallRunner<C> runner, Leases leases, FencedLeases<C> chains) {
+    public SqlGuard(Object database, CallRunner<C> runner, LeaseLookup leases, FencedLeases<C> chains) {
         this.database = database;
         this.chains = chains;
         this.runner = runner;
@@ -116,7 +116,7 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
-        Mono<Void> sent = advanced(outside(resource, token, call.what(), call.result()), resource, token);
+        Mono<Void> sent = advanced(outside(resource, token, call.description(), call.result()), resource, token);
         TurnState turn = KnownTurns.of(token);
         Mono<Void> advance = turn == null ? sent : nestedAdvance(turn, resource, sent);
         return isRecorded()
@@ -149,8 +149,8 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
         Fences.Call<Void> call = fences.advance(tokens, () -> progress().andThen(this::fenced));
-        Mono<Void> advance = observed(
-                NestedWriteCheck.refuseInside(database, Set.copyOf(tokens.keySet()), call.what(), call.result()));
+        Mono<Void> advance = observed(NestedWriteCheck.rejectInside(
+                database, Set.copyOf(tokens.keySet()), call.description(), call.result()));
         Map<String, FencingToken> presented = Map.copyOf(tokens);
         advance = advance.doOnError(
                 StaleTokenException.class, stale -> TokenFloors.refused(presented, stale.resource(), stale.highest()));
@@ -170,7 +170,7 @@ public final class SqlGuard<C> {
     /** A caller can pass equal copies of its leases' tokens. */
     private static Mono<Void> keptWithLeases(List<FencingToken> tokens, Mono<Void> advance) {
         return Mono.deferContextual(context -> {
-            tokens.forEach(token -> Advances.keepWithLease(token, context));
+            tokens.forEach(token -> AdvanceRegistry.keepWithLease(token, context));
             return advance;
         });
     }
@@ -181,7 +181,7 @@ public final class SqlGuard<C> {
 
     public Mono<Boolean> fenceOff(String resource, long upTo) {
         Fences.Call<Boolean> call = fences.fenceOff(resource, upTo);
-        return outside(resource, call.what(), call.result());
+        return outside(resource, call.description(), call.result());
     }
 
     public Mono<FencingToken> highestToken(String resource) {
@@ -234,7 +234,7 @@ public final class SqlGuard<C> {
     }
 
     /** The application's own writes under a lease commit by themselves, so they need a committed advance. */
-    private @Nullable BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites() {
+    private @Nullable BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
         return runner.fenced().isUsed() ? null : fences.advancingWrites();
     }
 
@@ -242,16 +242,16 @@ public final class SqlGuard<C> {
     public <T> Mono<T> advanceAndWrite(
             GrantRetry grant, FencingToken token, Function<? super C, ? extends Publisher<? extends T>> work) {
         String resource = grant.request().name();
-        BiFunction<String, FencingToken, GuardTransaction.Form> forms = advancingWrites();
-        if (forms == null) {
+        BiFunction<String, FencingToken, GuardTransaction.Plan> plans = advancingWrites();
+        if (plans == null) {
             return advance(resource, token).onErrorMap(grant::advanceFailed).then(write(resource, token, null, work));
         }
-        GuardTransaction.Form form = forms.apply(resource, token);
+        GuardTransaction.Plan plan = plans.apply(resource, token);
         return Mono.defer(() -> {
             // Only a refusal of this resource before the work is a failed advance, which a new grant may cure. A retry
             // after any later refusal would run the work twice.
             AtomicBoolean hasBegun = new AtomicBoolean();
-            return this.<T>write(form, resource, token, null, connection -> {
+            return this.<T>write(plan, resource, token, null, connection -> {
                         hasBegun.set(true);
                         return work.apply(connection);
                     })
@@ -264,31 +264,31 @@ public final class SqlGuard<C> {
     }
 
     private <T> Mono<T> write(
-            GuardTransaction.Form form,
+            GuardTransaction.Plan plan,
             String resource,
             FencingToken token,
             @Nullable String operation,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         NestedWriteCheck nested = new NestedWriteCheck(database, resource);
         Mono<T> write = Mono.deferContextual(context -> {
-            Mono<T> run = runner.run(inChain(form, resource, token, context), transaction -> {
+            Mono<T> run = runner.run(inChain(plan, resource, token, context), transaction -> {
                 transaction.holds(token);
                 return transaction.lend(connection -> nested.<T>mark(work.apply(connection), transaction));
             });
             return CallTurns.mark(run, token, operation, context);
         });
-        return outside(resource, token, form.what(), write);
+        return outside(resource, token, plan.description(), write);
     }
 
-    private GuardTransaction.Form inChain(
-            GuardTransaction.Form form, String resource, FencingToken token, ContextView context) {
+    private GuardTransaction.Plan inChain(
+            GuardTransaction.Plan plan, String resource, FencingToken token, ContextView context) {
         FencedLeases.Chain<C> chain = chains.in(context);
         if (chain == null) {
-            return form;
+            return plan;
         }
         SortedMap<String, FencingToken> others = new TreeMap<>(chain.tokens());
         others.remove(resource);
-        return others.isEmpty() ? form : fences.entering(form, resource, token, others);
+        return others.isEmpty() ? plan : fences.entering(plan, resource, token, others);
     }
 
     /** Validates a statement, for callers that learn the resource and token later. */
@@ -298,7 +298,7 @@ public final class SqlGuard<C> {
 
     public Update update(String resource, FencingToken token, String sql) {
         Update update = fences.update(resource, token, sql);
-        return update.then(rows -> outside(resource, token, update.what(), inTurns(token, rows)));
+        return update.then(rows -> outside(resource, token, update.description(), inTurns(token, rows)));
     }
 
     public Update update(RowFence rows, String key, FencingToken token, String sql) {
@@ -345,8 +345,8 @@ public final class SqlGuard<C> {
         return runner.ofCaller(Objects.requireNonNull(connection, "connection"));
     }
 
-    private <T> Mono<T> outside(String resource, FencingToken token, String what, Mono<T> call) {
-        return outside(resource, what, unblocking(call, resource, token));
+    private <T> Mono<T> outside(String resource, FencingToken token, String description, Mono<T> call) {
+        return outside(resource, description, unblocking(call, resource, token));
     }
 
     /**
@@ -366,8 +366,8 @@ public final class SqlGuard<C> {
     }
 
     /** Refuses a call inside a write to the same resource, where it would wait for that write's fence. (E21) */
-    private <T> Mono<T> outside(String resource, String what, Mono<T> call) {
-        return observed(new NestedWriteCheck(database, resource).refuseInside(what, call));
+    private <T> Mono<T> outside(String resource, String description, Mono<T> call) {
+        return observed(new NestedWriteCheck(database, resource).rejectInside(description, call));
     }
 
     Mono<Void> advanced(Mono<Void> advance, String resource, FencingToken token) {

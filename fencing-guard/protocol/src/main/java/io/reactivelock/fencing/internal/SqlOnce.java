@@ -77,7 +77,7 @@ public final class SqlOnce<C> {
     public <T> Mono<T> run(C callers, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return runner.inCallers(callers, id.what(), id::begin)
+        return runner.inCallerTransaction(callers, id.description(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(callers, work) : Mono.empty());
     }
@@ -89,7 +89,8 @@ public final class SqlOnce<C> {
                 id,
                 Isolation.READ_COMMITTED,
                 (transaction, start) -> start.isFirst()
-                        ? this.<String>lend(transaction, work).flatMap(result -> store(transaction.link(), id, result))
+                        ? this.<String>lend(transaction, work)
+                                .flatMap(result -> store(transaction.monitored(), id, result))
                         : Mono.justOrEmpty(start.result()),
                 OVERTAKEN);
     }
@@ -97,11 +98,11 @@ public final class SqlOnce<C> {
     public Mono<String> remember(C callers, String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return runner.inCallers(callers, id.what(), id::begin)
+        return runner.inCallerTransaction(callers, id.description(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst()
                         ? GuardTransaction.<C, String>firstValue(callers, work)
-                                .flatMap(result -> store(runner.join(callers, id.what()), id, result))
+                                .flatMap(result -> store(runner.join(callers, id.description()), id, result))
                         : Mono.justOrEmpty(start.result()));
     }
 
@@ -116,7 +117,7 @@ public final class SqlOnce<C> {
      * Like {@link #remember}, for the handler of a request, which knows nothing of this transaction. It has the
      * session's isolation level, and refuses a statement that would end it.
      */
-    public Mono<String> serve(String operation, BiFunction<? super C, Restartable, Mono<String>> handler) {
+    public Mono<String> serve(String operation, BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
         Operations.Operation id = ids.apply(operation);
         return inOwn(
                 id,
@@ -129,8 +130,8 @@ public final class SqlOnce<C> {
     private Mono<String> serve(
             GuardTransaction<C> transaction,
             Operations.Operation id,
-            BiFunction<? super C, Restartable, Mono<String>> handler) {
-        Restartable restartable = new Restartable(transaction, id, runner.dialect());
+            BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
+        RestartableTransaction restartable = new RestartableTransaction(transaction, id, runner.dialect());
         transaction.refuseEndings();
         return this.<String>lend(transaction, connection -> handler.apply(connection, restartable))
                 .single()
@@ -149,7 +150,7 @@ public final class SqlOnce<C> {
     /** Emits the result of a done operation, without a wait for a running one. */
     public Mono<String> lookUp(String operation) {
         Operations.Operation id = ids.apply(operation);
-        return runner.ask(id.what(), id::lookUp);
+        return runner.query(id.description(), id::lookUp);
     }
 
     public Mono<Long> forget(Duration age) {
@@ -173,8 +174,8 @@ public final class SqlOnce<C> {
         return transaction.lend(work);
     }
 
-    private Mono<String> store(MonitoredSession<?> link, Operations.Operation id, String result) {
-        return id.store(link, result, maxResult).thenReturn(result);
+    private Mono<String> store(MonitoredSession<?> monitored, Operations.Operation id, String result) {
+        return id.store(monitored, result, maxResult).thenReturn(result);
     }
 
     /** Starts again only before the work, so that one subscription calls the work at most once. */
@@ -185,12 +186,12 @@ public final class SqlOnce<C> {
             int repeats) {
         return Mono.defer(() -> {
             AtomicReference<Operations.@Nullable Start> start = new AtomicReference<>();
-            GuardTransaction.Form form = new GuardTransaction.Form(
-                    id.what(),
+            GuardTransaction.Plan plan = new GuardTransaction.Plan(
+                    id.description(),
                     transaction ->
                             id.open(transaction, level).doOnNext(start::set).thenReturn(true),
-                    runner.dialect().unfenced(id.what(), level).commit());
-            return runner.run(form, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
+                    runner.dialect().unfenced(id.description(), level).commit());
+            return runner.run(plan, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
                             e -> start.get() == null && repeats > 0 && operations.isOvertaken(e),
                             e -> inOwn(id, level, work, repeats - 1));

@@ -25,7 +25,7 @@ public interface TransactionFence {
         LEAVE
     }
 
-    /** Returns the call that replies with a text for {@link OperatorCalls#token}. */
+    /** Returns the call that replies with a text for {@code OperatorCalls.token}. */
     FenceCall highestToken(String resource);
 
     /** Advances fences on the application's connection, which has no transaction and keeps none. */
@@ -35,7 +35,7 @@ public interface TransactionFence {
     Mono<Void> open(SortedMap<String, FencingToken> due);
 
     /** Runs the application's own begin. It must commit no write that is pending. */
-    Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning);
+    Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning);
 
     /**
      * Notes that the driver's own commit or rollback must end this transaction. The driver remembers a setting for it,

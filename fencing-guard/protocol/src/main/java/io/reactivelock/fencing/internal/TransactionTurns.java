@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.internal.turns.TurnWork;
@@ -57,7 +56,7 @@ final class TransactionTurns {
             UserStatement statement,
             boolean isAutoCommitStatement,
             @Nullable Thread owner,
-            RequestBarrier gate) {
+            ApplicationTransaction<?> transaction) {
         TurnWork known = work;
         if (known == null && ofSender.isEmpty() && owning.isEmpty()) {
             return;
@@ -71,7 +70,7 @@ final class TransactionTurns {
             join(own, owning, statement, true, owner);
         } catch (StaleTokenException late) {
             if (dooms && !isAutoCommitStatement) {
-                gate.markRollbackOnly(late);
+                transaction.markRollbackOnly(late);
             }
             throw late;
         }
@@ -128,13 +127,14 @@ final class TransactionTurns {
      *
      * @param keepsSnapshot the server's answer; empty if the transaction has failed, and so reads nothing
      */
-    Mono<Void> requireLatest(String what, Mono<Boolean> keepsSnapshot) {
+    Mono<Void> requireLatest(String description, Mono<Boolean> keepsSnapshot) {
         return keepsSnapshot.flatMap(keeps -> {
             readsLatest = !keeps;
             return keeps
                     ? Mono.error(new FencingGuardException(
                             Kind.PERMANENT,
-                            what + ": its snapshot is older than the commit of an earlier re-entry, so it would read"
+                            description
+                                    + ": its snapshot is older than the commit of an earlier re-entry, so it would read"
                                     + " outdated rows; take the lock before the transaction's first read, or use READ"
                                     + " COMMITTED",
                             null))

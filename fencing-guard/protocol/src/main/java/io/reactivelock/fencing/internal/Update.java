@@ -9,17 +9,17 @@ import reactor.core.publisher.Mono;
 /**
  * A user's checked statement that still lacks the values of its parameters.
  *
- * @param what the description of the operation, for error messages
+ * @param description the description of the operation, for error messages
  * @param parameters the number of the user's parameters, or {@link #UNCOUNTED}
  * @param isNumbered whether the parameters have the names $1, $2 and so on
  * @param run emits the number of rows written
  */
-public record Update(String what, int parameters, boolean isNumbered, Function<Values, Mono<Long>> run) {
+public record Update(String description, int parameters, boolean isNumbered, Function<Values, Mono<Long>> run) {
     /** The parameters of a statement that runs unchanged, so that the driver and the server check them. */
     public static final int UNCOUNTED = -1;
 
     Update then(UnaryOperator<Mono<Long>> step) {
-        return new Update(what, parameters, isNumbered, run.andThen(step));
+        return new Update(description, parameters, isNumbered, run.andThen(step));
     }
 
     /**

@@ -11,7 +11,7 @@
  * borrows the connection, and {@code GuardTransaction} runs the user's work. That work gets only a {@code Handle},
  * whose {@code RequestBarrier} refuses late statements. {@code SqlOnce} takes the same path with an operation id.
  *
- * <p>An application begins and commits the other transactions, as with Spring. {@code Advances} knows the tokens
+ * <p>An application begins and commits the other transactions, as with Spring. {@code AdvanceRegistry} knows the tokens
  * that they must present, {@code FencedLeases} finds their leases, {@code ApplicationTransaction} takes the steps around
  * each statement, and {@code TransactionFence} has the SQL. Such a transaction <em>enters</em> its resources: it marks its
  * session, so that the next holder can find and end it.

@@ -10,7 +10,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
@@ -33,7 +33,7 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     DefaultR2dbcFencingGuard(ConnectionFactory factory, FencingGuardOptions options) {
         this.factory = factory;
         this.options = options;
-        this.guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), Leases.IN_CONTEXT);
+        this.guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), LeaseLookup.IN_CONTEXT);
     }
 
     @Override

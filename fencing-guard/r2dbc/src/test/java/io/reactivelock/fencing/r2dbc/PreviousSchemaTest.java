@@ -8,7 +8,7 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.internal.FencedLeases;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
@@ -58,7 +58,8 @@ class PreviousSchemaTest extends EntryFixture {
     void atTheBeginOfAWriteUnderAnotherLock() {
         FencedLeases<Connection> chains = new FencedLeases<>();
         chains.use();
-        SqlGuard<Connection> guard = new SqlGuard<>(pool, R2dbcPool.runner(pool, PATIENT), Leases.IN_CONTEXT, chains);
+        SqlGuard<Connection> guard =
+                new SqlGuard<>(pool, R2dbcPool.runner(pool, PATIENT), LeaseLookup.IN_CONTEXT, chains);
 
         locks.withLock(
                         request("outer"),

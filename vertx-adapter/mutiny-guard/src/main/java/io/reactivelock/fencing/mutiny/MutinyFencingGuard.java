@@ -10,7 +10,7 @@ import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
@@ -64,7 +64,7 @@ public final class MutinyFencingGuard {
         this.pool = pool;
         this.options = Objects.requireNonNull(options, "options");
         ClientPool driver = new ClientPool(pool, ClientInternals.isMySql(pool));
-        this.guard = new SqlGuard<>(pool, new CallRunner<>(driver, options), Leases.IN_CONTEXT, chainsOf(pool));
+        this.guard = new SqlGuard<>(pool, new CallRunner<>(driver, options), LeaseLookup.IN_CONTEXT, chainsOf(pool));
     }
 
     private static synchronized FencedLeases<io.vertx.sqlclient.SqlConnection> chainsOf(io.vertx.sqlclient.Pool pool) {

@@ -32,7 +32,7 @@ final class OpenTransaction extends Handle {
         return gate.isRevoked()
                 ? null
                 : Proxy.newProxyInstance(Transaction.class.getClassLoader(), type, (proxy, ending, values) -> {
-                    throw gate.refuse(ending.getName());
+                    throw gate.reject(ending.getName());
                 });
     }
 }

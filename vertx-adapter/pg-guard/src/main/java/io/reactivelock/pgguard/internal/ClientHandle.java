@@ -62,7 +62,7 @@ public final class ClientHandle extends Handle {
             return target instanceof SqlClient ? Future.succeededFuture() : method.invoke(target, arguments);
         }
         if (ENDINGS.contains(name)) {
-            return Future.failedFuture(gate.refuse(name));
+            return Future.failedFuture(gate.reject(name));
         }
         RequestBarrier.Request request;
         try {

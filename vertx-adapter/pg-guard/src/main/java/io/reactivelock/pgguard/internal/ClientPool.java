@@ -84,7 +84,7 @@ public final class ClientPool implements SqlPool<SqlConnection> {
 
     /** A pool of its own opens the connection, because all of the application's may be waiting. */
     @Override
-    public Mono<SqlSession<SqlConnection>> beside() {
+    public Mono<SqlSession<SqlConnection>> connectOutsidePool() {
         return Mono.defer(() -> twin().map(create -> {
                     Pool own = create.get();
                     return new ClientPool(own, isMySql)

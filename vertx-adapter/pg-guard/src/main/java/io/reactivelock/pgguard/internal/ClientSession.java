@@ -143,7 +143,7 @@ class ClientSession implements SqlSession<SqlConnection> {
     }
 
     @Override
-    public Optional<DriverSocket> wire() {
+    public Optional<DriverSocket> socket() {
         return ClientInternals.pipeline(identity).map(handlers -> NettySocket.of(handlers.channel()));
     }
 
@@ -170,7 +170,7 @@ class ClientSession implements SqlSession<SqlConnection> {
 
     /** The client connects only through its pool, so this session makes room there. */
     @Override
-    public Mono<SqlSession<SqlConnection>> second() {
+    public Mono<SqlSession<SqlConnection>> openSecondSession() {
         return Mono.fromRunnable(this::sever).then(pool.borrow());
     }
 

@@ -171,7 +171,7 @@ public final class DeadConnectionDetector {
     private void readSockets(List<Silence> silent) {
         boolean isDue = ++sinceReading >= TO_READ_AGAIN || silent.stream().anyMatch(Silence::missesPackets);
         List<DriverSocket> wires =
-                silent.stream().flatMap(one -> one.wire().stream()).toList();
+                silent.stream().flatMap(one -> one.socket().stream()).toList();
         if (isDue && !wires.isEmpty() && isReading.compareAndSet(false, true)) {
             sinceReading = 0;
             sockets.apply(wires)
@@ -183,7 +183,7 @@ public final class DeadConnectionDetector {
 
     private void weigh(Silence silence, LostPackets lost) {
         boolean hadMissed = silence.missesPackets();
-        if (silence.isProvenDead(silence.wire().map(lost::unanswered).orElse(0))) {
+        if (silence.isProvenDead(silence.socket().map(lost::unanswered).orElse(0))) {
             giveUp(silence, "its packets are not acknowledged");
         } else if (!hadMissed && silence.missesPackets()) {
             doubts.start();

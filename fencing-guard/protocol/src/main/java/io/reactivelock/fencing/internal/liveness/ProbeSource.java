@@ -13,7 +13,7 @@ import reactor.core.publisher.Mono;
 public interface ProbeSource<C> {
 
     /** Opens a connection outside the pool if it can, and borrows one otherwise. The protocol never cancels the request. */
-    Mono<SqlSession<C>> beside();
+    Mono<SqlSession<C>> connectOutsidePool();
 
     /** Returns the application's pool, which is the same object for all guards and tools on it. */
     Object source();

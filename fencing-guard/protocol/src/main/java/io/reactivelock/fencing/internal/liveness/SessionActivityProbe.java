@@ -51,7 +51,8 @@ public final class SessionActivityProbe {
         due.forEach(Silence::asked);
         ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
         new ConnectionTemplate<>(
-                        Mono.defer(pool::beside).map(session -> new Probe(session, patient, pool::number)), patient)
+                        Mono.defer(pool::connectOutsidePool).map(session -> new Probe(session, patient, pool::number)),
+                        patient)
                 .withConnection(other -> Flux.fromIterable(due)
                         .concatMap(silence -> ask(other, silence))
                         .then())
@@ -76,7 +77,7 @@ public final class SessionActivityProbe {
         return silence.isOver()
                 ? Mono.empty()
                 : inspector
-                        .works(
+                        .isActive(
                                 other,
                                 Objects.requireNonNull(silence.pendingCalls().connection()),
                                 silence.length() - 1)

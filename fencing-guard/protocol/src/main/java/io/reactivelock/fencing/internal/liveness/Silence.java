@@ -61,8 +61,8 @@ final class Silence {
         return pendingCalls;
     }
 
-    Optional<DriverSocket> wire() {
-        return pendingCalls.wire();
+    Optional<DriverSocket> socket() {
+        return pendingCalls.socket();
     }
 
     /** Looks whether the calls have moved. Only a tick may look, because a socket samples its traffic between looks. */
@@ -90,7 +90,7 @@ final class Silence {
             hasBecomeLong = ++length == LONG;
         }
         if (hasBecomeLong) {
-            wire().ifPresent(socket -> restore = socket.keepAlive());
+            socket().ifPresent(socket -> restore = socket.keepAlive());
         }
     }
 

@@ -41,7 +41,7 @@ final class MySqlDefinitions {
 
     Mono<Void> createSchema() {
         String what = "createSchema";
-        return runner.committed(
+        return runner.execute(
                 what,
                 link -> objects(link, what)
                         .flatMap(existing -> create(link, existing))
@@ -62,7 +62,7 @@ final class MySqlDefinitions {
 
     Mono<Void> verifySchema() {
         String what = "verifySchema";
-        return runner.ask(
+        return runner.query(
                 what,
                 link -> verify(link, what)
                         .flatMap(existing -> rights.warn(link, existing))
@@ -136,7 +136,7 @@ final class MySqlDefinitions {
      * statements queue behind waiting DDL.
      */
     private Mono<Void> alter(String what, Function<MonitoredSession<?>, Mono<Void>> statements) {
-        return runner.committed(
+        return runner.execute(
                 what,
                 link -> MySqlDdlSettings.restoring(
                         link,

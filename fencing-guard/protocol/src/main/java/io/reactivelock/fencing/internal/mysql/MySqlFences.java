@@ -8,7 +8,7 @@ import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.TransactionFence;
@@ -49,7 +49,7 @@ final class MySqlFences implements Fences {
     private final CallRunner<?> runner;
     private final MySqlDialect dialect;
     private final MySqlErrors errors;
-    private final Leases leases;
+    private final LeaseLookup leases;
     private final MySqlFenceSql fence;
     private final MySqlDefinitions definitions;
     private final MySqlUpdates updates;
@@ -60,7 +60,7 @@ final class MySqlFences implements Fences {
     private final MySqlSettings settings;
     private final MySqlWarnings warnings = new MySqlWarnings();
 
-    MySqlFences(CallRunner<?> runner, MySqlDialect dialect, Leases leases) {
+    MySqlFences(CallRunner<?> runner, MySqlDialect dialect, LeaseLookup leases) {
         this.runner = runner;
         this.releasedTriggers = new MySqlReleasedTriggers(runner);
         this.dialect = dialect;
@@ -103,7 +103,8 @@ final class MySqlFences implements Fences {
     @Override
     public Call<Void> advance(String resource, FencingToken token) {
         FenceCall call = fence.advance(resource, token);
-        return new Call<>(call.what(), runner.procedures(call.what(), link -> advance(link, resource, token, call)));
+        return new Call<>(
+                call.what(), runner.callProcedures(call.what(), link -> advance(link, resource, token, call)));
     }
 
     /** A cancel takes effect after the running statement. */
@@ -116,7 +117,7 @@ final class MySqlFences implements Fences {
         return new Call<>(
                 what,
                 Mono.fromSupplier(progress)
-                        .flatMap(advanced -> runner.procedures(
+                        .flatMap(advanced -> runner.callProcedures(
                                 what,
                                 link -> Flux.fromIterable(sorted.entrySet())
                                         .takeWhile(one -> !link.isCancelled())
@@ -157,7 +158,7 @@ final class MySqlFences implements Fences {
         FenceCall call = fence.fenceOff(resource, upTo);
         return new Call<>(
                 call.what(),
-                runner.procedures(
+                runner.callProcedures(
                         call.what(),
                         link -> link.withRow(send(link, call, "fencing_guard_fence_off_2"))
                                 .doOnNext(this::reportEnded)
@@ -169,7 +170,7 @@ final class MySqlFences implements Fences {
     @Override
     public Mono<String> highestToken(String resource) {
         FenceCall call = MySqlFenceSql.highestToken(resource);
-        return runner.ask(
+        return runner.query(
                 call.what(),
                 link -> link.row(call).map(reply -> {
                     if (reply.text().equals(MySqlFenceSql.READ_ONLY)) {
@@ -207,19 +208,19 @@ final class MySqlFences implements Fences {
 
     /** Only the procedure's own row confirms the commit. */
     @Override
-    public GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation) {
+    public GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation) {
         String what = MySqlFenceSql.whatOfWrite(resource, token, operation);
-        return new GuardTransaction.Form(
+        return new GuardTransaction.Plan(
                 what,
                 transaction -> {
-                    MonitoredSession<?> link = transaction.link();
+                    MonitoredSession<?> link = transaction.monitored();
                     FenceCall begin = fence.begin(resource, token, operation, lease(transaction.context(), token));
                     return link.withRow(send(link, begin, "fencing_guard_begin"))
                             .doOnNext(this::reportEnded)
                             .onErrorMap(e -> errors.ofFence(what, resource, token, e))
                             .map(reply -> MySqlDialect.begun(transaction, reply));
                 },
-                transaction -> dialect.commit(transaction.link(), what));
+                transaction -> dialect.commit(transaction.monitored(), what));
     }
 
     /**
@@ -227,13 +228,13 @@ final class MySqlFences implements Fences {
      * recognises the transaction, so the write's own token passes again.
      */
     @Override
-    public GuardTransaction.Form entering(
-            GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
-        String what = write.what();
+    public GuardTransaction.Plan entering(
+            GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
+        String what = write.description();
         Function<MonitoredSession<?>, TransactionFence> entries =
-                link -> entries(link, what, others, new SessionState());
+                link -> transactionFence(link, what, others, new SessionState());
         return write.afterOpen(transaction -> {
-                    MonitoredSession<?> link = transaction.link();
+                    MonitoredSession<?> link = transaction.monitored();
                     TransactionFence entry = entries.apply(link);
                     transaction.cleanUpWith(Mono.defer(() -> entry.rollBack(Mono.empty())));
                     return entry.open(new TreeMap<>())
@@ -241,19 +242,19 @@ final class MySqlFences implements Fences {
                             .then(transaction.compare(others, entry::highestToken));
                 })
                 .beforeCommit(transaction -> transaction
-                        .link()
-                        .limit(entries.apply(transaction.link()).check())
+                        .monitored()
+                        .limit(entries.apply(transaction.monitored()).check())
                         .onErrorMap(e -> errors.own(what, Stage.OPEN, e)));
     }
 
     /** Only a separate advance ends the session of a paused holder. (E13) */
     @Override
-    public @Nullable BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites() {
+    public @Nullable BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
         return null;
     }
 
     @Override
-    public TransactionFence entries(
+    public TransactionFence transactionFence(
             MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes) {
         return new MySqlTransactionFence(callers, this, errors, what, tokens, notes);
     }

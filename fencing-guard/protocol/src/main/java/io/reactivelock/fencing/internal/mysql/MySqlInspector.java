@@ -30,7 +30,7 @@ record MySqlInspector(MySqlErrors errors) implements SessionInspector {
     private static final Set<Integer> EXISTS = Set.of(1045, 1227, 3012);
 
     @Override
-    public Mono<Boolean> works(Probe other, PhysicalConnection silent, long silentSeconds) {
+    public Mono<Boolean> isActive(Probe other, PhysicalConnection silent, long silentSeconds) {
         long greeted = silent.handshakeSessionId();
         Optional<MySqlAddress> first = MySqlSessions.firstAddress(silent.identity());
         // The client of Vert.x does not keep its greeting, so only the first address names its session.

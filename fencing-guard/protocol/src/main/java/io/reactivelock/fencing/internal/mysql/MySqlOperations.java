@@ -31,7 +31,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
     private record Id(MySqlDialect dialect, String consumer, String id, Duration maxWait, FenceCall insert)
             implements Operation {
         @Override
-        public String what() {
+        public String description() {
             return insert.what();
         }
 
@@ -42,8 +42,9 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
-            MonitoredSession<?> link = transaction.link();
-            return started(link, dialect.open(transaction, what(), level, insert.parameters(), maxWait, insert(link)));
+            MonitoredSession<?> link = transaction.monitored();
+            return started(
+                    link, dialect.open(transaction, description(), level, insert.parameters(), maxWait, insert(link)));
         }
 
         private Mono<Boolean> insert(MonitoredSession<?> link) {
@@ -55,7 +56,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         private Mono<Start> started(MonitoredSession<?> link, Mono<Boolean> isFirst) {
             MySqlErrors errors = dialect.errors();
             return isFirst.flatMap(first -> first ? Mono.just(new Start(true, null)) : done(link))
-                    .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
+                    .onErrorMap(e -> errors.own(description(), Stage.OPEN, errors.ofOperation(description(), e)));
         }
 
         /** The failed insert has locked the row, so it is there unless a trigger or another index rejected the id. */
@@ -64,7 +65,8 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
                 if (reply.rows().isEmpty()) {
                     throw new FencingGuardException(
                             Kind.PERMANENT,
-                            what() + ": rejected as a duplicate, but the id is not stored; remove your own triggers"
+                            description()
+                                    + ": rejected as a duplicate, but the id is not stored; remove your own triggers"
                                     + " and unique indexes from fencing_guard_operation",
                             null);
                 }
@@ -88,7 +90,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         /** A failed statement would not stop the commit, so the commit waits for the reply. */
         @Override
         public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
-            return store(transaction.link(), result, maxResult);
+            return store(transaction.monitored(), result, maxResult);
         }
 
         @Override
@@ -110,7 +112,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
                 consumer == null ? MySqlOperationSql.forget(age, most) : MySqlOperationSql.forget(consumer, age, most);
         return runner.run(
                 dialect.unfenced(call.what(), Isolation.READ_COMMITTED),
-                transaction -> MySqlUpdates.count(transaction.link(), Sql.of(call))
+                transaction -> MySqlUpdates.count(transaction.monitored(), Sql.of(call))
                         .onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e)));
     }
 

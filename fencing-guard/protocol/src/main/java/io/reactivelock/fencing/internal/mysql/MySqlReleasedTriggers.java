@@ -60,7 +60,7 @@ final class MySqlReleasedTriggers {
     private Mono<Reply> ask(MonitoredSession<?> link, boolean keepsSnapshot) {
         Mono<Reply> onOwn = Mono.defer(() -> link.sendWithoutTimeout(MySqlTriggers.RELEASED));
         return keepsSnapshot
-                ? runner.askBeside(MySqlTriggers.RELEASED)
+                ? runner.queryOutsidePool(MySqlTriggers.RELEASED)
                         .timeout(LONGEST_DETOUR)
                         .onErrorResume(noAnswer -> onOwn)
                 : onOwn;

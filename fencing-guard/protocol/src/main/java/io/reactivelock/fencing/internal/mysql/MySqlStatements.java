@@ -191,7 +191,7 @@ final class MySqlStatements {
                     + " computes autocommit; lock rows with SELECT ... FOR UPDATE, set autocommit by itself, or exempt"
                     + " this work with HeldLock.unfenced or R2dbcFencingGuard::unchecked";
         }
-        if (isAutoCommitStatement && statement.undoesLooseWork()) {
+        if (isAutoCommitStatement && statement.rollsBackAutoCommitWrite()) {
             return "the ROLLBACK would also undo the writes before it, which the guard keeps for its check; start the"
                     + " text with BEGIN, or send these statements one by one";
         }

@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal.mysql;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.Beginning;
+import io.reactivelock.fencing.internal.BeginOptions;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.TransactionFence;
@@ -169,7 +169,7 @@ final class MySqlTransactionFence implements TransactionFence {
 
     /** The driver would send a BEGIN, which commits, unless the server has reported an open transaction. */
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
+    public Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning) {
         if (begin == Begin.EXPLICIT) {
             return beginning.isPlain() ? Mono.empty() : check().then(ofDriver);
         }

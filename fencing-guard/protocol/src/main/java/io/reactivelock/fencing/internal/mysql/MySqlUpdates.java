@@ -43,19 +43,19 @@ final class MySqlUpdates {
      * Tries one statement that includes the check. If that cannot be done or writes nothing, a guarded transaction
      * waits for the fence, and either rejects the token or runs the user's statement.
      */
-    Update update(String resource, FencingToken token, String sql, Supplier<GuardTransaction.Form> guarded) {
+    Update update(String resource, FencingToken token, String sql, Supplier<GuardTransaction.Plan> guarded) {
         MySqlWrite write = parse(sql);
         FenceCall call = write.isPlain() ? MySqlFenceSql.update(resource, token, write) : null;
         String what = call == null ? MySqlFenceSql.what("update of", resource, token) : call.what();
         return new Update(what, call == null ? Update.UNCOUNTED : write.parameters(), false, values -> {
             Mono<Long> inTransaction = Mono.defer(() -> runner.run(
                     guarded.get(),
-                    transaction -> count(transaction.link(), new Sql(write.sql(), values.list(), true))
+                    transaction -> count(transaction.monitored(), new Sql(write.sql(), values.list(), true))
                             .onErrorMap(e -> errors.ofUser(what, Stage.OPEN, e))));
             if (call == null || !values.isRepeatable()) {
                 return inTransaction;
             }
-            return runner.translateUserError(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
+            return runner.executeUserSql(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
                     .onErrorReturn(errors::needsTransaction, 0L)
                     .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
         });
@@ -69,7 +69,7 @@ final class MySqlUpdates {
                 call.what(),
                 write.parameters(),
                 false,
-                values -> runner.translateUserError(
+                values -> runner.executeUserSql(
                         call.what(),
                         link -> count(link, Sql.of(call, values.list()))
                                 .flatMap(written -> written > 0
@@ -81,10 +81,10 @@ final class MySqlUpdates {
         return runner.run(
                 runner.dialect().unfenced(rows.what(), Isolation.READ_COMMITTED),
                 transaction -> transaction
-                        .link()
+                        .monitored()
                         .send(rows.advance())
                         .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
-                        .then(verify(transaction.link(), rows, true)));
+                        .then(verify(transaction.monitored(), rows, true)));
     }
 
     private Mono<Void> verify(MonitoredSession<?> link, MySqlRowFence rows, boolean needsRows) {

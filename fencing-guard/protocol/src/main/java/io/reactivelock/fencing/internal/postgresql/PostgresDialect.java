@@ -7,7 +7,7 @@ import io.reactivelock.fencing.internal.Dialect;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.Operations;
 import io.reactivelock.fencing.internal.SqlPool;
@@ -129,8 +129,8 @@ public final class PostgresDialect implements Dialect {
      * Returns a form whose commit is a text that fails if the transaction was aborted or replaced. A bare COMMIT would
      * roll an aborted transaction back without an error, and would commit one that the work has begun itself. (E5)
      */
-    GuardTransaction.Form form(String what, Function<GuardTransaction<?>, Mono<Boolean>> open, String commit) {
-        return new GuardTransaction.Form(
+    GuardTransaction.Plan form(String what, Function<GuardTransaction<?>, Mono<Boolean>> open, String commit) {
+        return new GuardTransaction.Plan(
                 what,
                 open,
                 transaction -> confirmed(what, transaction.sendCommit(commit))
@@ -208,13 +208,13 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public GuardTransaction.Form unfenced(String what, Isolation level) {
+    public GuardTransaction.Plan unfenced(String what, Isolation level) {
         String sql = level == Isolation.READ_COMMITTED
                 ? begin
                 : begin.replace(Isolation.READ_COMMITTED.clause(), level.clause());
         return form(
                 what,
-                transaction -> begin(transaction.link(), transaction.wasLent() ? "ROLLBACK; " + sql : sql)
+                transaction -> begin(transaction.monitored(), transaction.hasStartedWork() ? "ROLLBACK; " + sql : sql)
                         .thenReturn(true),
                 OwnTransaction.commit());
     }
@@ -281,7 +281,7 @@ public final class PostgresDialect implements Dialect {
 
     /** Any statement that changes a fence can have ended a session, so the server reports each one in a warning. */
     @Override
-    public void heard(Reply reply) {
+    public void onReply(Reply reply) {
         for (Reply.Notice notice : reply.notices()) {
             if (ENDED.equals(notice.state())) {
                 Matcher ended = ENDED_SESSION.matcher(notice.message());
@@ -324,7 +324,7 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Fences fences(CallRunner<?> runner, Leases leases) {
+    public Fences fences(CallRunner<?> runner, LeaseLookup leases) {
         return new PostgresFences(runner, this, leases);
     }
 

@@ -6,7 +6,7 @@ import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.TransactionFence;
@@ -54,12 +54,12 @@ final class PostgresFences implements Fences {
     private final CallRunner<?> runner;
     private final PostgresDialect dialect;
     private final FenceErrors errors;
-    private final Leases leases;
+    private final LeaseLookup leases;
     private final PostgresFence fence;
     private final String advanceSql;
     private final ReplyTimeouts firstLook = KeepAlive.newTimer();
 
-    PostgresFences(CallRunner<?> runner, PostgresDialect dialect, Leases leases) {
+    PostgresFences(CallRunner<?> runner, PostgresDialect dialect, LeaseLookup leases) {
         this.runner = runner;
         this.dialect = dialect;
         this.errors = dialect.errors();
@@ -73,7 +73,7 @@ final class PostgresFences implements Fences {
     public Mono<Void> createSchema() {
         FenceCall call = fence.createSchema();
         InstalledSchema schema = dialect.schema();
-        return runner.committed(
+        return runner.execute(
                 call.what(),
                 link -> commit(link, call)
                         .doOnNext(created -> schema.upgraded())
@@ -84,7 +84,7 @@ final class PostgresFences implements Fences {
     public Mono<Void> verifySchema() {
         FenceCall call = fence.verifySchema();
         InstalledSchema schema = dialect.schema();
-        return runner.ask(
+        return runner.query(
                 call.what(),
                 link -> link.row(call)
                         .then(schema.requireTriggers(link, call.what()))
@@ -111,7 +111,7 @@ final class PostgresFences implements Fences {
         FenceCall call = advanceCall(resource, token);
         return new Call<>(
                 call.what(),
-                runner.committed(
+                runner.execute(
                         call.what(), link -> ofFence(call, commit(link, call)).then()));
     }
 
@@ -129,7 +129,7 @@ final class PostgresFences implements Fences {
         return new Call<>(
                 what,
                 Mono.fromSupplier(progress)
-                        .flatMap(advanced -> runner.committed(
+                        .flatMap(advanced -> runner.execute(
                                 what,
                                 link -> Mono.just(all)
                                         .expand(next -> advance(link, next, advanced))
@@ -232,7 +232,7 @@ final class PostgresFences implements Fences {
 
     /** BEGIN and the check take one round trip. */
     @Override
-    public GuardTransaction.Form write(String resource, FencingToken token, @Nullable String operation) {
+    public GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation) {
         FenceCall call = operation == null ? fence.check(resource, token) : fence.checkOnce(resource, token, operation);
         return dialect.form(
                 operation == null ? fence.write(resource, token) : call.what(),
@@ -242,17 +242,17 @@ final class PostgresFences implements Fences {
 
     /** An entry keeps its token the highest until the transaction ends, so the commit needs no check. */
     @Override
-    public GuardTransaction.Form entering(
-            GuardTransaction.Form write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
+    public GuardTransaction.Plan entering(
+            GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
         return write.afterOpen(transaction -> {
-            MonitoredSession<?> link = transaction.link();
-            TransactionFence entries = entries(link, write.what(), others, new SessionState());
+            MonitoredSession<?> link = transaction.monitored();
+            TransactionFence entries = transactionFence(link, write.description(), others, new SessionState());
             return dialect.learnVersion(link).then(link.limit(Mono.defer(entries::check)));
         });
     }
 
     @Override
-    public BiFunction<String, FencingToken, GuardTransaction.Form> advancingWrites() {
+    public BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
         return this::advancingWrite;
     }
 
@@ -260,11 +260,11 @@ final class PostgresFences implements Fences {
      * Advances inside the work's transaction, which saves a commit. The server declines for a new fence and above READ
      * COMMITTED. The guard then rolls back, commits the advance alone, and begins again, in one more round trip. (E2)
      */
-    private GuardTransaction.Form advancingWrite(String resource, FencingToken token) {
+    private GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
         FenceCall enter = fence.tryEnter(resource, token);
         Function<GuardTransaction<?>, Mono<Reply>> apart = transaction -> {
             PostgresScript script = advancing(new PostgresScript().add("ROLLBACK"), Map.of(resource, token));
-            Mono<Reply> advance = transaction.link().send(script.toSql(false));
+            Mono<Reply> advance = transaction.monitored().send(script.toSql(false));
             return MonitoredSession.pipeline(
                     ofFence(enter, advance), begin(transaction, fence.check(resource, token), token));
         };
@@ -279,8 +279,8 @@ final class PostgresFences implements Fences {
 
     private Mono<Reply> begin(GuardTransaction<?> transaction, FenceCall check, FencingToken token) {
         KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), runner.options());
-        transaction.keepAliveDuringWork(() -> keepAlive(holder, transaction.link()));
-        return ofFence(check, dialect.begin(transaction.link(), holder.limited(check)));
+        transaction.keepAliveDuringWork(() -> keepAlive(holder, transaction.monitored()));
+        return ofFence(check, dialect.begin(transaction.monitored(), holder.limited(check)));
     }
 
     /**
@@ -292,7 +292,7 @@ final class PostgresFences implements Fences {
     }
 
     @Override
-    public TransactionFence entries(
+    public TransactionFence transactionFence(
             MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes) {
         return new PostgresTransactionFence(callers, this, dialect, what, tokens, notes);
     }
@@ -318,7 +318,7 @@ final class PostgresFences implements Fences {
                 call.what(),
                 call.first(),
                 true,
-                values -> runner.translateUserError(
+                values -> runner.executeUserSql(
                         call.what(),
                         link -> PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
                                 .flatMap(reply -> {
@@ -332,7 +332,7 @@ final class PostgresFences implements Fences {
     }
 
     private Mono<String> ask(FenceCall call) {
-        return runner.ask(call.what(), link -> link.row(call).map(Reply::text));
+        return runner.query(call.what(), link -> link.row(call).map(Reply::text));
     }
 
     /** Returns the resource, the token and the holder as the guard's routines take them. */
@@ -354,7 +354,7 @@ final class PostgresFences implements Fences {
     }
 
     private Mono<Reply> committed(FenceCall call) {
-        return runner.committed(call.what(), link -> commit(link, call));
+        return runner.execute(call.what(), link -> commit(link, call));
     }
 
     private static Mono<Reply> commit(MonitoredSession<?> link, FenceCall call) {

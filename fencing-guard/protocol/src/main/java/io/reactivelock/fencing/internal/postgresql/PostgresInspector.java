@@ -17,7 +17,7 @@ enum PostgresInspector implements SessionInspector {
      * other functions. The text ends with a rollback, because a borrowed connection can bring a foreign transaction.
      */
     @Override
-    public Mono<Boolean> works(Probe other, PhysicalConnection silent, long silentSeconds) {
+    public Mono<Boolean> isActive(Probe other, PhysicalConnection silent, long silentSeconds) {
         String text = String.format(
                 Locale.ROOT,
                 "BEGIN; SET LOCAL ROLE NONE; SET LOCAL search_path = pg_catalog;"

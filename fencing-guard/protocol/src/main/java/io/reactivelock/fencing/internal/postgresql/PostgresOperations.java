@@ -48,7 +48,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
 
     private record Id(PostgresDialect dialect, String consumer, String id, FenceCall once) implements Operation {
         @Override
-        public String what() {
+        public String description() {
             return once.what();
         }
 
@@ -61,14 +61,14 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
             return started(MonitoredSession.pipeline(
-                    dialect.unfenced(what(), level).open().apply(transaction),
-                    transaction.link().row(new Sql(once.sql() + IF_OPEN, once.parameters(), false))));
+                    dialect.unfenced(description(), level).open().apply(transaction),
+                    transaction.monitored().row(new Sql(once.sql() + IF_OPEN, once.parameters(), false))));
         }
 
         private Mono<Start> started(Mono<Reply> call) {
             FenceErrors errors = dialect.errors();
             return call.map(reply -> new Start(reply.isTrue(), (String) reply.value(1)))
-                    .onErrorMap(e -> errors.own(what(), Stage.OPEN, errors.ofOperation(what(), e)));
+                    .onErrorMap(e -> errors.own(description(), Stage.OPEN, errors.ofOperation(description(), e)));
         }
 
         @Override
@@ -104,7 +104,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
         FenceCall call =
                 consumer == null ? PostgresFence.forget(age, most) : OperationCalls.forget(consumer, age, most);
-        return runner.committed(
+        return runner.execute(
                 call.what(),
                 link -> PostgresDialect.confirmed(call.what(), link.row(call)).map(Reply::number));
     }

@@ -4,7 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.internal.Beginning;
+import io.reactivelock.fencing.internal.BeginOptions;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.TransactionFence;
@@ -144,7 +144,7 @@ final class PostgresTransactionFence implements TransactionFence {
      * application's choice of an isolation level. It therefore waits for the first statement.
      */
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, Beginning beginning) {
+    public Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning) {
         needsDriver |= beginning.setsIsolation();
         // A driver that begins twice with an isolation level takes it for the level of the session afterwards.
         beginAgain = needsDriver || link.session().state() == SqlSession.State.OPEN ? null : ofDriver;

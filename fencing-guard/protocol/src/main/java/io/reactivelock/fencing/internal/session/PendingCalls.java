@@ -113,7 +113,7 @@ public final class PendingCalls {
     }
 
     /** Sets the test for a lost lease, whose thread then waits only briefly for a server that does not answer. */
-    public void hurryIf(BooleanSupplier isLeaseLost) {
+    public void setLeaseLostCheck(BooleanSupplier isLeaseLost) {
         isLost = isLeaseLost;
     }
 
@@ -135,7 +135,7 @@ public final class PendingCalls {
                 || calls.stream().anyMatch(Call::holdsUp)) {
             return new Glance(false, ended, 0);
         }
-        long traffic = wire().map(DriverSocket::traffic).orElse(0L);
+        long traffic = socket().map(DriverSocket::traffic).orElse(0L);
         return new Glance(
                 true, ended, traffic + calls.stream().mapToLong(Call::progress).sum());
     }
@@ -145,8 +145,8 @@ public final class PendingCalls {
         return connection;
     }
 
-    public Optional<DriverSocket> wire() {
-        return connection == null ? Optional.empty() : connection.wire();
+    public Optional<DriverSocket> socket() {
+        return connection == null ? Optional.empty() : connection.socket();
     }
 
     public boolean isLeaseLost() {

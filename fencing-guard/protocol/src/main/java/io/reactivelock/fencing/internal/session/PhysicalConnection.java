@@ -13,13 +13,13 @@ public interface PhysicalConnection {
     long handshakeSessionId();
 
     /** Returns the socket, unless a wrapper or another version of the driver hides it. */
-    Optional<DriverSocket> wire();
+    Optional<DriverSocket> socket();
 
     /** Makes the pending calls fail, for a connection whose socket is hidden. */
     void abort();
 
     /** Makes the pending calls fail at once. */
     default void cut() {
-        wire().ifPresentOrElse(DriverSocket::reset, this::abort);
+        socket().ifPresentOrElse(DriverSocket::reset, this::abort);
     }
 }

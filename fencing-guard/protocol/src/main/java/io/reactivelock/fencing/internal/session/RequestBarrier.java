@@ -23,7 +23,7 @@ import reactor.util.Loggers;
  * transaction of the connection's next borrower.
  */
 public final class RequestBarrier {
-    private final String what;
+    private final String description;
     private final SqlSession<?> session;
     private final PendingCalls pendingCalls;
     private final boolean needsTransaction;
@@ -36,7 +36,6 @@ public final class RequestBarrier {
     /** The work's attempt to end its transaction. It prevents the commit, even if the work has caught the error. */
     private volatile @Nullable FencingGuardException misuse;
 
-    private volatile @Nullable Throwable failure;
     private volatile Function<Throwable, Mono<Throwable>> explanation = Mono::just;
     private volatile Predicate<String> isEnding = sql -> false;
     private volatile BooleanSupplier isCancelled = () -> false;
@@ -44,9 +43,10 @@ public final class RequestBarrier {
     /**
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
      */
-    public RequestBarrier(String what, SqlSession<?> session, PendingCalls pendingCalls, boolean needsTransaction) {
+    public RequestBarrier(
+            String description, SqlSession<?> session, PendingCalls pendingCalls, boolean needsTransaction) {
         this.pendingCalls = pendingCalls;
-        this.what = what;
+        this.description = description;
         this.session = session;
         this.needsTransaction = needsTransaction;
     }
@@ -133,7 +133,7 @@ public final class RequestBarrier {
     }
 
     /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */
-    public FencingGuardException refuse(String method) {
+    public FencingGuardException reject(String method) {
         return isRevoked
                 ? late()
                 : misused(method + "() would have ended the transaction, which only the guard may do"
@@ -160,8 +160,9 @@ public final class RequestBarrier {
 
     /** Returns the error for a request after the end of the work. Logs it, because detached code drops errors. */
     public FencingGuardException late() {
-        String message = what + ": the work has ended, so its connection refuses statements; let the work's result"
-                + " wait for all of them, without a cache, a detached step or a fallback that outruns one";
+        String message =
+                description + ": the work has ended, so its connection refuses statements; let the work's result"
+                        + " wait for all of them, without a cache, a detached step or a fallback that outruns one";
         if (!isCancelled.getAsBoolean()) {
             Loggers.getLogger(RequestBarrier.class).warn("{}", message);
         }
@@ -170,21 +171,9 @@ public final class RequestBarrier {
 
     private FencingGuardException misused(String reason) {
         FencingGuardException error = FailureReason.TRANSACTION_ENDED_BY_WORK.attachTo(
-                new FencingGuardException(Kind.PERMANENT, what + ": " + reason, null));
+                new FencingGuardException(Kind.PERMANENT, description + ": " + reason, null));
         misuse = error;
         return error;
-    }
-
-    /** Records the first error that dooms the transaction. */
-    public synchronized void markRollbackOnly(Throwable error) {
-        if (failure == null) {
-            failure = error;
-        }
-    }
-
-    /** Returns the error that has doomed the transaction. It is the cause of each later error. */
-    public @Nullable Throwable failure() {
-        return failure;
     }
 
     /** Sets the translation of the errors of the work's requests. It may ask the server. */
@@ -198,8 +187,7 @@ public final class RequestBarrier {
      */
     public Mono<Throwable> failed(Throwable error) {
         hasFailedRequest = true;
-        Throwable reason = failure;
-        return reason == null ? explanation.apply(error) : Mono.just(reason);
+        return explanation.apply(error);
     }
 
     /** Notes a failure that the subscriber receives as a value. */

@@ -71,13 +71,13 @@ public interface SqlSession<C> extends PhysicalConnection {
     }
 
     /** Returns the connection for a user's work. Each of its requests must pass the gate. */
-    C handle(RequestBarrier gate);
+    C handle(RequestBarrier barrier);
 
     /** Sends the cancel request of the wire protocol, if there is one. It must hit no statement of a later borrower. */
     Mono<Void> interrupt();
 
     /** Opens a second session without waiting for this one, which the protocol has given up. */
-    Mono<SqlSession<C>> second();
+    Mono<SqlSession<C>> openSecondSession();
 
     /** Returns the connection to its pool, or ends it for good, and then runs the callback. */
     void close(boolean isUnusable, Context context, Runnable then);

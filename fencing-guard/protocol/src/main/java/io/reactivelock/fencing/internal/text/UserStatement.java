@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param boundary its last {@code BEGIN}, {@code COMMIT} or {@code ROLLBACK}, if it has one
  * @param hasOpenWork whether a statement that may write follows its last commit or rollback, or its start
  * @param worksAfterEnd whether a statement that may write follows any of its commits or rollbacks
- * @param undoesLooseWork whether it rolls back a write that no {@code BEGIN} of its own has preceded
+ * @param rollsBackAutoCommitWrite whether it rolls back a write that no {@code BEGIN} of its own has preceded
  * @param asksForCounts whether it asks the server for the row counts of the statement before it
  * @param isSeveral whether it is a batch, or a text with more than one statement
  * @param setsRepeatableRead whether the level that it sets for one transaction on MySQL is that one, if it sets any
@@ -24,7 +24,7 @@ public record UserStatement(
         @Nullable StatementKind boundary,
         boolean hasOpenWork,
         boolean worksAfterEnd,
-        boolean undoesLooseWork,
+        boolean rollsBackAutoCommitWrite,
         boolean asksForCounts,
         boolean isSeveral,
         @Nullable Boolean setsRepeatableRead) {
@@ -54,7 +54,8 @@ public record UserStatement(
                 isEnd || next == StatementKind.BEGIN ? next : boundary,
                 isWork || (hasOpenWork && !isEnd),
                 worksAfterEnd || (isWork && ends()),
-                undoesLooseWork || (next == StatementKind.ROLLBACK && hasOpenWork && boundary != StatementKind.BEGIN),
+                rollsBackAutoCommitWrite
+                        || (next == StatementKind.ROLLBACK && hasOpenWork && boundary != StatementKind.BEGIN),
                 asksForCounts,
                 !kinds.isEmpty(),
                 setsRepeatableRead);
@@ -76,7 +77,7 @@ public record UserStatement(
                 boundary,
                 hasOpenWork,
                 worksAfterEnd,
-                undoesLooseWork,
+                rollsBackAutoCommitWrite,
                 true,
                 isSeveral,
                 setsRepeatableRead);
@@ -89,7 +90,7 @@ public record UserStatement(
                 boundary,
                 hasOpenWork,
                 worksAfterEnd,
-                undoesLooseWork,
+                rollsBackAutoCommitWrite,
                 asksForCounts,
                 isSeveral,
                 isRepeatableRead);

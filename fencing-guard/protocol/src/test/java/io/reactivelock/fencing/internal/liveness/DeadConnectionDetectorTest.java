@@ -276,7 +276,7 @@ class DeadConnectionDetectorTest {
     void resetsASilentSocketSoonAfterTheLossOfItsLease() { // G13, W2
         waitFor(Duration.ofSeconds(100), PendingCalls.FOR_SERVER);
 
-        pendingCalls.hurryIf(() -> true);
+        pendingCalls.setLeaseLostCheck(() -> true);
         pass(15);
         assertThat(events).isEmpty();
         pass(1);
@@ -287,7 +287,7 @@ class DeadConnectionDetectorTest {
     @Test
     void keepsAWorkingSessionAfterTheLossOfItsLease() { // G13, W2
         server = Server.WORKS;
-        pendingCalls.hurryIf(() -> true);
+        pendingCalls.setLeaseLostCheck(() -> true);
 
         waitFor(HOUR, PendingCalls.FOR_SERVER);
 

@@ -6,7 +6,7 @@ import io.r2dbc.spi.Wrapped;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.FencedLeases;
-import io.reactivelock.fencing.internal.Leases;
+import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;
@@ -141,7 +141,7 @@ public final class CheckedConnections {
         SqlGuard<Connection> guard = follower;
         if (guard == null) {
             FencingGuardOptions options = FencedLeases.optionsOf(Objects.requireNonNull(tokens.get(tokens.firstKey())));
-            guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), Leases.IN_CONTEXT);
+            guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), LeaseLookup.IN_CONTEXT);
             follower = guard;
         }
         return new FencedLeases.Chain<>(guard, tokens, Context.of(context).delete(ConnectionTemplate.class));

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.TransactionDefinition;
-import io.reactivelock.fencing.internal.Beginning;
+import io.reactivelock.fencing.internal.BeginOptions;
 import io.reactivelock.fencing.internal.Isolation;
 import java.time.Duration;
 import java.util.Objects;
@@ -22,10 +22,10 @@ final class Definitions {
      *
      * @param isReadOnly the mode of the transaction, which a second begin does not change
      */
-    static Beginning beginning(@Nullable TransactionDefinition definition, boolean isReadOnly) {
+    static BeginOptions beginning(@Nullable TransactionDefinition definition, boolean isReadOnly) {
         IsolationLevel level =
                 definition == null ? null : definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL);
-        return new Beginning(
+        return new BeginOptions(
                 !asksReadOnly(definition) && level == null && isPlain(definition),
                 isReadOnly,
                 level == null ? Isolation.SESSION : isolation(level));

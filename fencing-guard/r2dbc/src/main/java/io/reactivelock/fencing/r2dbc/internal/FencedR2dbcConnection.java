@@ -97,7 +97,7 @@ final class FencedR2dbcConnection {
 
     /** Advances the fences that this database lacks, before the borrower gets the connection. */
     Mono<Void> follow(SortedMap<String, FencingToken> tokens) {
-        return inTurn(() -> usable().then(Mono.defer(() -> current.lacking(tokens)))
+        return inTurn(() -> usable().then(Mono.defer(() -> current.missingTokens(tokens)))
                 .flatMap(current::advance)
                 .onErrorResume(
                         e -> current.rollBack(Mono.empty()).onErrorComplete().then(Mono.error(e))));
@@ -119,7 +119,7 @@ final class FencedR2dbcConnection {
     }
 
     RequestBarrier gate() {
-        return current.gate();
+        return current.barrier();
     }
 
     R2dbcSession session() {
@@ -141,12 +141,12 @@ final class FencedR2dbcConnection {
 
     /** Answers the application. After a deadlock, only the guard still keeps auto-commit off. */
     boolean showsAutoCommit() {
-        return current.isUndone() || isAutoCommit();
+        return current.fence().isUndone() || isAutoCommit();
     }
 
     /** A begin that the guard has refused leaves the driver in auto-commit. */
     private boolean isInTransaction() {
-        return !isAutoCommit() || (state.hasBegun() && gate().failure() != null);
+        return !isAutoCommit() || (state.hasBegun() && current.rollbackCause() != null);
     }
 
     /** Sends a request of a statement, a batch or the connection. */
@@ -184,7 +184,7 @@ final class FencedR2dbcConnection {
                 () -> OptionalSteps.then(afterDeadlock(), () -> usableFor(UserStatement.NONE))
                         .doOnSuccess(ready -> {
                             if (isInTransaction()) {
-                                current.endThroughDriver();
+                                current.fence().endThroughDriver();
                             }
                         }));
     }
@@ -236,7 +236,7 @@ final class FencedR2dbcConnection {
         return isBroken()
                 ? current.failIfRollbackOnly()
                         .then(Mono.error(() -> FenceErrors.closedBeforeCommit("statement under a lock")))
-                : OptionalSteps.then(learnMode(), () -> precedesSnapshot(next) ? Mono.empty() : current.locate());
+                : OptionalSteps.then(learnMode(), () -> precedesSnapshot(next) ? Mono.empty() : current.locateSchema());
     }
 
     /**
@@ -265,7 +265,7 @@ final class FencedR2dbcConnection {
     private void noteMode(boolean isSessionAutoCommit) {
         state.onMode(isSessionAutoCommit && !isAutoCommit());
         if (state.hasBegun()) {
-            current.adoptFromAutoCommit();
+            current.fence().adoptFromAutoCommit();
         }
     }
 
@@ -285,7 +285,7 @@ final class FencedR2dbcConnection {
         Flux<Object> gated = R2dbcHandle.gated(
                 request.owner(),
                 request.publisher(),
-                transaction.gate(),
+                transaction.barrier(),
                 session(),
                 request.isBound() && !session().pool().isMySql() ? Origin.APPLICATION_WHEN_READ : Origin.APPLICATION,
                 !request.parts().isEmpty());
@@ -302,12 +302,12 @@ final class FencedR2dbcConnection {
 
     /** r2dbc-mariadb sends the rest of a series even after a deadlock, and the bare session commits that rest. */
     private Mono<Void> afterSeries() {
-        return current.isUndone() && !isClosed ? inTurn(this::afterDeadlock) : Mono.empty();
+        return current.fence().isUndone() && !isClosed ? inTurn(this::afterDeadlock) : Mono.empty();
     }
 
     /** Returns to auto-commit if a deadlock has done that to the bare session. Statements behind it may have run. */
     private Mono<Void> afterDeadlock() {
-        return current.isUndone() ? commitUnlessLost() : Mono.empty();
+        return current.fence().isUndone() ? commitUnlessLost() : Mono.empty();
     }
 
     /** In auto-commit, a statement gets a transaction of its own. */
@@ -349,7 +349,7 @@ final class FencedR2dbcConnection {
     Mono<Void> ownCheck(Function<Connection, Mono<Void>> check) {
         Mono<Void> onReal = check.apply(real);
         return unlessClosed(inTurn(() -> usable().then(Mono.defer(() -> isInTransaction()
-                ? current.before(UserStatement.JOINING, state.isReadOnly()).then(current.ownCheck(onReal))
+                ? current.before(UserStatement.JOINING, state.isReadOnly()).then(current.runExplicitCheck(onReal))
                 : onReal))));
     }
 
@@ -381,7 +381,7 @@ final class FencedR2dbcConnection {
     private Mono<Void> commitUnlessLost() {
         return gate().close()
                 .then(failIfLost())
-                .doOnError(gate()::markRollbackOnly)
+                .doOnError(current::markRollbackOnly)
                 .onErrorComplete()
                 .then(Mono.defer(this::commitNow));
     }
@@ -393,7 +393,7 @@ final class FencedR2dbcConnection {
         return endNow(
                 state.hasBegun() || isInTransaction()
                         ? OptionalSteps.then(
-                                OptionalSteps.then(learnMode(), current::locate),
+                                OptionalSteps.then(learnMode(), current::locateSchema),
                                 () -> current.commit(commitOfDriver(), rollbackOfDriver()))
                         : gate().close().then(ofDriver(commitOfDriver())));
     }
@@ -417,7 +417,7 @@ final class FencedR2dbcConnection {
     private Mono<Void> openNext() {
         Begun ended = state.begun();
         state.onEnd(hasFailedEntry(), current.isUnusable());
-        current.endTurns();
+        current.end();
         if (isBroken()) {
             return Mono.empty();
         }
@@ -427,7 +427,7 @@ final class FencedR2dbcConnection {
     }
 
     private boolean hasFailedEntry() {
-        Throwable failure = gate().failure();
+        Throwable failure = current.rollbackCause();
         return failure instanceof StaleTokenException
                 || (failure != null && !session().pool().isMySql());
     }
@@ -449,7 +449,7 @@ final class FencedR2dbcConnection {
     private Mono<Void> switchAutoCommit(boolean value) {
         state.onAutoCommit(value, session().pool().isMySql());
         if (state.begun() == Begun.TURNED_MANUAL) {
-            current.stayManual();
+            current.fence().stayManual();
         }
         // PostgreSQL's driver begins a transaction here, and a lookup inside it would take its snapshot
         Mono<Void> first = value ? commitForAutoCommit() : usableFor(UserStatement.NONE);
@@ -521,7 +521,7 @@ final class FencedR2dbcConnection {
     private Mono<Void> release(boolean isUnusable) {
         isReleased = true; // a close that has timed out has not had its turn
         if (turns.isFree()) { // a commit that outlasts the close ends its turns itself
-            current.endTurns();
+            current.end();
         }
         return Mono.create(sink -> PooledConnections.release(
                 real, isUnusable, chain.timeouts(), Context.of(sink.contextView()), sink::success));

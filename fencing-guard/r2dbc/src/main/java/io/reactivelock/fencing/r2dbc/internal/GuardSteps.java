@@ -37,7 +37,7 @@ record GuardSteps(
      * @param body reads the whole reply, and reports the driver's errors to the gate instead of failing
      */
     Mono<Boolean> around(Function<RequestBarrier, Mono<Void>> body, BooleanSupplier isCancelled) {
-        RequestBarrier gate = transaction.newGate(statement);
+        RequestBarrier gate = transaction.newBarrier(statement);
         state.onSendWithStepAfter(isAutoCommitStatement);
         Mono<Void> after = gate.close()
                 .then(Mono.defer(() -> isCancelled.getAsBoolean() ? unlessLost() : Mono.empty()))
@@ -64,16 +64,18 @@ record GuardSteps(
         if (isAutoCommitStatement) {
             Mono<Void> enter =
                     Mono.defer(() -> transaction.beforeAutoCommitStatement(statement, new TreeMap<>(), Mono.empty()));
-            Mono<Void> located = OptionalSteps.then(admitted, transaction::locate);
+            Mono<Void> located = OptionalSteps.then(admitted, transaction::locateSchema);
             return orRollBack(located.then(enter));
         }
         return OptionalSteps.then(admitted, () -> transaction.before(statement, state.isReadOnly()))
-                .then(statement.ends() ? Mono.defer(transaction::renewGate) : Mono.empty());
+                .then(statement.ends() ? Mono.defer(transaction::renewBarrier) : Mono.empty());
     }
 
     /** A lost lease cancels its work and is reported at once, so the guard must not commit behind that report. (B7) */
     private Mono<Void> unlessLost() {
-        return isAutoCommitStatement && !transaction.mayCommit(statement) ? orRollBack(failIfLost) : Mono.empty();
+        return isAutoCommitStatement && !transaction.fence().mayCommit(statement)
+                ? orRollBack(failIfLost)
+                : Mono.empty();
     }
 
     private Mono<Void> orRollBack(Mono<Void> step) {

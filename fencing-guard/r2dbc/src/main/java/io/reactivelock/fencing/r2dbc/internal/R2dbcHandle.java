@@ -88,7 +88,7 @@ final class R2dbcHandle extends Handle {
                 return Mono.empty(); // the guard closes the connection after the transaction
             }
             if (ENDINGS.contains(name)) {
-                return Mono.error(() -> gate.refuse(name));
+                return Mono.error(() -> gate.reject(name));
             }
             receiver = receiver(lent, method, gate);
         } else if (name.equals("add")) {

@@ -69,7 +69,7 @@ public final class R2dbcPool implements SqlPool<Connection> {
 
     /** Bypasses the pool, whose connections may all be waiting for the statement that is to be interrupted. */
     @Override
-    public Mono<SqlSession<Connection>> beside() {
+    public Mono<SqlSession<Connection>> connectOutsidePool() {
         return borrow(PooledConnections.unwrap(factory));
     }
 

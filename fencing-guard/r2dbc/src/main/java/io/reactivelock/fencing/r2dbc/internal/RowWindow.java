@@ -56,7 +56,7 @@ final class RowWindow {
     /** Returns the size of the current group of rows. It skips the first row, so a single row costs nothing. */
     private long measure() {
         long index = rows++;
-        if (index == 1 && session.wire().orElse(null) instanceof NettySocket socket) {
+        if (index == 1 && session.socket().orElse(null) instanceof NettySocket socket) {
             wire = socket;
         }
         long received = wire == null ? 0 : wire.receivedBytes();

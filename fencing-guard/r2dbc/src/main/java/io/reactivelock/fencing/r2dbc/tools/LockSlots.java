@@ -73,7 +73,7 @@ final class LockSlots implements Tools.Names {
 
     /** Fills the table only if rows are missing, because the insert would wait for every holder. */
     static Mono<Void> createSchema(CallRunner<Connection> runner) {
-        return runner.committed(
+        return runner.execute(
                 "createSchema",
                 link -> link.send(CREATE)
                         .then(link.row(Sql.of("SELECT COUNT(*) FROM fencing_guard_slot")))
@@ -98,7 +98,7 @@ final class LockSlots implements Tools.Names {
             throw new IllegalArgumentException("tryLock takes one name on MySQL and MariaDB, which cannot release a row"
                     + " before the transaction ends; use tryWithLock for the " + what);
         }
-        return connection -> runner.inCallers(
+        return connection -> runner.inCallerTransaction(
                 connection,
                 what,
                 link -> (mode.waits() ? await(link, mode) : attempt(link, mode))

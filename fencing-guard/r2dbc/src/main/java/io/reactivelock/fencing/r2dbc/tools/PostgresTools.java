@@ -57,7 +57,7 @@ record PostgresTools(CallRunner<Connection> runner) implements Tools {
             @Override
             public Function<Connection, Mono<Boolean>> locking(Mode mode) {
                 Sql sql = Sql.of(mode.waits() ? locks.waiting(lockTimeoutMillis()) : locks.trying());
-                return connection -> runner.inCallers(
+                return connection -> runner.inCallerTransaction(
                         connection, locks.what(), link -> link.row(sql).map(reply -> Boolean.valueOf(reply.text())));
             }
         };

@@ -83,7 +83,7 @@ public final class RowLock {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
         return tools.runner()
-                .around(
+                .inTransaction(
                         WHAT,
                         connection -> this.<R>lock(connection, sql, bind, row)
                                 .filter(rows -> !rows.isEmpty())

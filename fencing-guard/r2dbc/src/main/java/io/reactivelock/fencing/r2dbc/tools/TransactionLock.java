@@ -183,7 +183,7 @@ public final class TransactionLock {
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
         Mono<T> call = tools.runner()
-                .aroundLocks(
+                .inLockingTransaction(
                         locks.what(),
                         isLimited ->
                                 connection -> locks.locking(isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
@@ -191,7 +191,7 @@ public final class TransactionLock {
                                         .filter(all -> all)
                                         .flatMapMany(all -> whenLocked.apply(connection)));
         for (NestedWriteCheck mark : marks) {
-            call = mark.refuseInside(locks.what(), call);
+            call = mark.rejectInside(locks.what(), call);
         }
         return call;
     }

@@ -93,7 +93,7 @@ public final class VersionedWrite {
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
         return tools.runner()
-                .<T>around("versioned write", connection -> attempt(connection, false, read, change, write))
+                .<T>inTransaction("versioned write", connection -> attempt(connection, false, read, change, write))
                 .retryWhen(repeats.retry());
     }
 

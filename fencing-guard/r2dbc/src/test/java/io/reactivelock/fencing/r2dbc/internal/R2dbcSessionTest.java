@@ -22,7 +22,7 @@ class R2dbcSessionTest {
                         .build());
         try {
             Mono<Boolean> isGreetedProcess = R2dbcPool.runner(pool, FencingGuardOptions.defaults())
-                    .ask(
+                    .query(
                             "the process",
                             link -> link.send("SELECT pg_backend_pid()::text")
                                     .map(reply -> Long.parseLong(reply.text())

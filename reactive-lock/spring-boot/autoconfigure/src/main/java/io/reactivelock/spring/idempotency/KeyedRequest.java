@@ -3,7 +3,7 @@ package io.reactivelock.spring.idempotency;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcDataIntegrityViolationException;
 import io.reactivelock.Lease;
-import io.reactivelock.fencing.internal.Restartable;
+import io.reactivelock.fencing.internal.RestartableTransaction;
 import io.reactivelock.idempotency.internal.Attempt;
 import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;
@@ -92,7 +92,7 @@ final class KeyedRequest {
                         .then();
     }
 
-    private Mono<String> work(Connection connection, Restartable restartable) {
+    private Mono<String> work(Connection connection, RestartableTransaction restartable) {
         RequestTransaction opened = new RequestTransaction(
                 setup, exchange.getRequest().getPath().value(), connection, restartable, this::stop);
         transaction = opened;

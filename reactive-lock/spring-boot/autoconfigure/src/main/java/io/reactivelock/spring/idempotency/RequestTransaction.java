@@ -11,7 +11,7 @@ import io.r2dbc.spi.Result;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.Restartable;
+import io.reactivelock.fencing.internal.RestartableTransaction;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.idempotency.internal.Problem;
@@ -86,7 +86,7 @@ final class RequestTransaction {
             KeyedRequests.Setup setup,
             String path,
             Connection connection,
-            Restartable transaction,
+            RestartableTransaction transaction,
             Consumer<Problem> stop) {
         this.pool = setup.pool();
         this.isMySql = R2dbcPool.isMySql(pool);
@@ -133,7 +133,7 @@ final class RequestTransaction {
     }
 
     /** Asks for deferred constraints in the same round trip, which can save that of their check. */
-    private Mono<Void> restart(Restartable transaction, Isolation level) {
+    private Mono<Void> restart(RestartableTransaction transaction, Isolation level) {
         Flux<Boolean> ask = Flux.defer(() -> connection
                         .createStatement("SELECT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgdeferrable)")
                         .execute())

@@ -11,9 +11,9 @@ import reactor.util.context.ContextView;
 
 /** A guard's way to find the lease of a token. */
 @FunctionalInterface
-public interface Leases {
+public interface LeaseLookup {
     /** The leases in the subscriber's Context. */
-    Leases IN_CONTEXT = (context, token) -> {
+    LeaseLookup IN_CONTEXT = (context, token) -> {
         String lock = token.lock();
         return (lock == null ? Lease.current(context) : Lease.current(context, lock))
                 .filter(lease -> lease.token().holder().equals(token.holder()))

@@ -5,11 +5,12 @@ import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
-class RepeatsTest {
+class CancelBackoffTest {
 
     @Test
     void repeatsQuicklyAtFirstAndRarelyLater() { // T4, G13
-        StepVerifier.withVirtualTime(() -> Repeats.after(Duration.ofMillis(50)).take(Duration.ofSeconds(30)))
+        StepVerifier.withVirtualTime(
+                        () -> CancelBackoff.after(Duration.ofMillis(50)).take(Duration.ofSeconds(30)))
                 .thenAwait(Duration.ofMillis(150))
                 .expectNextCount(3)
                 .thenAwait(Duration.ofSeconds(30))
@@ -20,7 +21,7 @@ class RepeatsTest {
 
     @Test
     void waitsForARequestThatTakesLongerThanItsPause() { // T4
-        StepVerifier.withVirtualTime(() -> Repeats.after(Duration.ofMillis(50))
+        StepVerifier.withVirtualTime(() -> CancelBackoff.after(Duration.ofMillis(50))
                         .concatMap(due -> Mono.delay(Duration.ofSeconds(1)), 0)
                         .take(5))
                 .thenAwait(Duration.ofSeconds(6))

@@ -25,7 +25,7 @@ import reactor.util.context.ContextView;
  *
  * @param <G> the type of the guards of this database
  */
-public final class Advances<G> {
+public final class AdvanceRegistry<G> {
 
     /** The pools whose fence a grant can advance. Only the lease of that grant knows whether it has. */
     private static final Set<Object> POOLS = Collections.newSetFromMap(new WeakHashMap<>());
@@ -34,12 +34,12 @@ public final class Advances<G> {
     private static final Object WITH_GRANT = new Object();
 
     /** It keeps the guard alive, because an application can drop a guard while the lease goes on. */
-    private record Fenced(Advances<?> database, Object guard, FencingGuardOptions options) {}
+    private record Fenced(AdvanceRegistry<?> database, Object guard, FencingGuardOptions options) {}
 
     /** One table of fences. The name tells the targets and schemas behind one pool apart. */
-    private record Place(Advances<?> database, String name) {}
+    private record Place(AdvanceRegistry<?> database, String name) {}
 
-    Advances() {}
+    AdvanceRegistry() {}
 
     /** Lets the record of a copy last as long as the lease in a Context. */
     static void keepWithLease(FencingToken token, ContextView context) {

@@ -7,13 +7,13 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The transaction of an operation, for work that learns its isolation level only after its start. */
-public final class Restartable {
+public final class RestartableTransaction {
     private final GuardTransaction<?> transaction;
     private final Operations.Operation id;
     private final Dialect dialect;
     private volatile @Nullable Throwable failure;
 
-    Restartable(GuardTransaction<?> transaction, Operations.Operation id, Dialect dialect) {
+    RestartableTransaction(GuardTransaction<?> transaction, Operations.Operation id, Dialect dialect) {
         this.transaction = transaction;
         this.id = id;
         this.dialect = dialect;
@@ -27,13 +27,13 @@ public final class Restartable {
         return transaction.duringWork(Mono.defer(() -> id.open(transaction, level))
                 .filter(start -> !start.isFirst())
                 .flatMap(done -> Mono.<Void>error(FencingGuardException.stillRunning(
-                        id.what(), new IllegalStateException("another attempt has taken the id"))))
+                        id.description(), new IllegalStateException("another attempt has taken the id"))))
                 .doOnError(e -> failure = e));
     }
 
     /** Asks the server for the level that {@link Isolation#SESSION} stands for. */
     public Mono<Isolation> levelOfSession() {
-        return transaction.duringWork(dialect.isolation(transaction.link()));
+        return transaction.duringWork(dialect.isolation(transaction.monitored()));
     }
 
     /** Tells from its text which effect a statement of the work can have, and so whether a restart would undo it. */

@@ -5,7 +5,7 @@ package io.reactivelock.fencing.internal;
  *
  * @param isPlain whether the driver's begin would only begin, without any setting
  */
-public record Beginning(boolean isPlain, boolean isReadOnly, Isolation isolation) {
+public record BeginOptions(boolean isPlain, boolean isReadOnly, Isolation isolation) {
 
     public boolean setsIsolation() {
         return isolation != Isolation.SESSION;
