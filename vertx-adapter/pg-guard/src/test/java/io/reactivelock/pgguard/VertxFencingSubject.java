@@ -243,6 +243,11 @@ record VertxFencingSubject(
     }
 
     @Override
+    public boolean hasLockAndWrite() {
+        return true;
+    }
+
+    @Override
     public <T> Mono<T> lockAndWrite(LockClient locks, LockRequest request, Function<GuardSession, Mono<T>> work) {
         VertxLockClient client = VertxLockClient.create(metrics.vertx(), locks);
         return mono(() ->

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -93,6 +94,16 @@ class SchemaGapsTest {
                 .isInstanceOf(StaleTokenException.class);
         assertThat(database.execute("SELECT sold FROM stock")).containsExactly("3");
         assertThat(log.getErrContent()).containsOnlyOnce(OUTDATED);
+    }
+
+    @Test
+    void lockAndWriteWorksOnTheReleasedSchema() { // E2
+        MySqlFencingGuard.create(ConnectionFactories.get(database.r2dbcMariadbUrl()))
+                .lockAndWrite(locks, ITEM, connection -> Database.run(connection, SALE))
+                .repeat(1)
+                .blockLast(PATIENCE);
+
+        assertThat(database.execute("SELECT sold FROM stock")).containsExactly("2");
     }
 
     @Test

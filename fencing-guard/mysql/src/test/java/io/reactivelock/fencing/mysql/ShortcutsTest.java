@@ -80,6 +80,18 @@ class ShortcutsTest {
     }
 
     @Test
+    void keepsTheOtherShortcutsOnASchemaWithoutQuickBegin() {
+        drop(List.of("fencing_guard_quick_begin"));
+        Shop shop = Shop.of(database);
+        shop.guard().verifySchema().block(PATIENCE);
+        drop(List.of("fencing_guard_enter", "fencing_guard_hold"));
+
+        shop.sell(locks);
+
+        assertThat(sold()).isEqualTo("1");
+    }
+
+    @Test
     void commitsItsWritesIfOnlyTheShortcutOfTheCommitIsMissing() {
         drop(List.of("fencing_guard_quick_commit"));
 

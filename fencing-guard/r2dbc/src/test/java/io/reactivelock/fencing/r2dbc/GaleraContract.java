@@ -2,14 +2,19 @@ package io.reactivelock.fencing.r2dbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.testservers.GaleraCluster;
 import io.reactivelock.testservers.MySqlExtension;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /** The guard on two nodes of a cluster. */
 @Tag("nightly")
@@ -27,9 +32,7 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
     @Test
     void everyWriteAlsoWritesItsFenceSoThatAnAdvanceOnAnotherNodeAbortsIt() { // E1, E16
         try (GaleraCluster cluster = GaleraCluster.start()) {
-            List<MySqlGuardDatabase> nodes = cluster.newDatabase().stream()
-                    .map(node -> new MySqlGuardDatabase(database.server(), node, node, database.url()))
-                    .toList();
+            List<MySqlGuardDatabase> nodes = nodes(cluster);
             nodes.get(0).prepared().execute("INSERT INTO log (resource) VALUES ('" + resource + "')");
             GuardSubject one = opened(nodes.get(0), Map.of());
             GuardSubject two = opened(nodes.get(1), Map.of());
@@ -53,5 +56,31 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
             assertThat(guarded.stale()).isZero();
             assertThat(control.stale()).isPositive();
         }
+    }
+
+    @Test
+    void lockAndWriteCommitsItsAdvanceBeforeTheWork() { // E2
+        try (GaleraCluster cluster = GaleraCluster.start()) {
+            List<MySqlGuardDatabase> nodes = nodes(cluster);
+            GuardSubject one = opened(nodes.get(0).prepared(), Map.of());
+            LockClient locks = withoutExpiry(new ForgetfulBackend(true));
+            LockRequest request = LockRequest.of(resource).leaseTime(Duration.ofHours(1));
+            await(one.lockAndWrite(locks, request, this::insert));
+            Sinks.Empty<Void> end = Sinks.empty();
+
+            Mono<String> write = open(work -> one.lockAndWrite(locks, request, work), end);
+            cluster.awaitReplication();
+
+            assertThat(nodes.get(1).highest(resource)).isEqualTo(2);
+            end.tryEmitEmpty();
+            assertThat(await(write)).isEqualTo("done");
+            await(locks.close());
+        }
+    }
+
+    private List<MySqlGuardDatabase> nodes(GaleraCluster cluster) {
+        return cluster.newDatabase().stream()
+                .map(node -> new MySqlGuardDatabase(database.server(), node, node, database.url()))
+                .toList();
     }
 }

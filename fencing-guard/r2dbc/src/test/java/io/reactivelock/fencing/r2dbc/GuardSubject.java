@@ -50,6 +50,11 @@ public interface GuardSubject {
     /** Acquires the lock, advances the fence, and runs the work with the lease's token. */
     <T> Mono<T> withLock(LockClient locks, LockRequest request, Function<FencingToken, Mono<T>> work);
 
+    /** Tells whether the driver's guard has the combined call. */
+    default boolean hasLockAndWrite() {
+        return false;
+    }
+
     /** Falls back to the two calls, for a driver without the combined call. */
     default <T> Mono<T> lockAndWrite(LockClient locks, LockRequest request, Function<GuardSession, Mono<T>> work) {
         return withLock(locks, request, token -> write(request.name(), token, work));

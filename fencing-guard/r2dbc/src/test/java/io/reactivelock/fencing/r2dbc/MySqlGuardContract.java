@@ -70,7 +70,7 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
-    class LocksAndWrites extends LockAndWriteContract<MySqlGuardDatabase> {
+    class LocksAndWrites extends MySqlLockAndWriteContract {
         LocksAndWrites() {
             super(pair());
         }

@@ -2,6 +2,8 @@ package io.reactivelock.fencing.r2dbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.testservers.MySqlExtension;
@@ -42,6 +44,13 @@ public abstract class MySqlServersContract extends GuardContract<MySqlGuardDatab
                 assertThat(sessionOf(moved)).isNotEqualTo(session);
             }
             assertFails(single(there.owner()).advance(resource, second), Kind.TRANSIENT, "read-only");
+            LockClient locks = withoutExpiry(new ForgetfulBackend(true));
+            assertFails(
+                    single(there.owner())
+                            .lockAndWrite(locks, LockRequest.of(resource).tokenAbove(33), this::insert),
+                    Kind.TRANSIENT,
+                    "read-only");
+            await(locks.close());
             assertFails(moved.check(begin(moved, READ_COMMITTED), resource, first), Kind.PERMANENT, "read-only");
 
             there.root().execute("SET GLOBAL read_only = OFF");

@@ -134,6 +134,11 @@ public record R2dbcSubject(
     }
 
     @Override
+    public boolean hasLockAndWrite() {
+        return true;
+    }
+
+    @Override
     public <T> Mono<T> lockAndWrite(LockClient locks, LockRequest request, Function<GuardSession, Mono<T>> work) {
         return guard.lockAndWrite(locks, request, connection -> work.apply(new R2dbcSession(connection)));
     }

@@ -217,7 +217,7 @@ public final class MutinyFencingGuard {
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
      * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
      *
-     * <p>Read inside the work, through its connection. On PostgreSQL, the transaction then advances the fence itself,
+     * <p>Read inside the work, through its connection. The transaction then usually advances the fence itself,
      * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
      * most once.
      *

@@ -38,8 +38,28 @@ public final class MySqlSchema {
     /** The empty procedure with which an administrator forbids the ending of sessions. */
     public static final String SWITCH = "fencing_guard_ends_no_session";
 
-    /** The script's first procedure of the second generation. All later ones belong to that generation too. */
-    private static final String FIRST_OF_SECOND_GENERATION = "fencing_guard_end_session";
+    /** The procedures that release 2027-01-01 added. Without them, the guard calls those of the release before. */
+    private static final List<String> SECOND_GENERATION = List.of(
+            "fencing_guard_end_session",
+            "fencing_guard_end_entry",
+            "fencing_guard_end_check",
+            "fencing_guard_end_entries_2",
+            "fencing_guard_await_entries_2",
+            "fencing_guard_stop_statements_2",
+            "fencing_guard_require_primary",
+            "fencing_guard_change_2",
+            "fencing_guard_advance_3",
+            "fencing_guard_fence_off_3",
+            "fencing_guard_enter_2",
+            "fencing_guard_enter_one",
+            "fencing_guard_pass_2",
+            "fencing_guard_check_2",
+            "fencing_guard_begin_2",
+            "fencing_guard_hold_2",
+            "fencing_guard_after_statement",
+            "fencing_guard_sweep",
+            "fencing_guard_raise_2",
+            "fencing_guard_clean_2");
 
     private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
     private static final String INDEX = "fencing_guard_lease";
@@ -50,9 +70,7 @@ public final class MySqlSchema {
             Pattern.MULTILINE | Pattern.DOTALL);
 
     private static final Map<String, String> OBJECTS = read();
-    private static final List<String> SECOND_GENERATION = OBJECTS.keySet().stream()
-            .dropWhile(name -> !name.equals(FIRST_OF_SECOND_GENERATION))
-            .toList();
+
     private static final MySqlSchema INSTANCE = new MySqlSchema();
 
     private MySqlSchema() {}
@@ -105,9 +123,11 @@ public final class MySqlSchema {
         return existing.containsAll(SECOND_GENERATION);
     }
 
-    /** Tells whether the reply of {@link #EXISTING} has each {@linkplain #SHORTCUT shortcut}. */
-    public static boolean hasShortcuts(Collection<String> existing) {
-        return missing(existing).stream().noneMatch(name -> name.startsWith(SHORTCUT));
+    /** Returns the {@linkplain #SHORTCUT shortcuts} that are missing from the reply of {@link #EXISTING}. */
+    public static List<String> missingShortcuts(Collection<String> existing) {
+        return missing(existing).stream()
+                .filter(name -> name.startsWith(SHORTCUT))
+                .toList();
     }
 
     private static List<String> missing(Collection<String> existing) {

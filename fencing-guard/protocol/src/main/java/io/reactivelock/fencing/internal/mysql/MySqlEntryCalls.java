@@ -74,7 +74,8 @@ final class MySqlEntryCalls {
 
     private Mono<Reply> either(boolean isUsual, Supplier<String> quick, Supplier<String> general) {
         return isUsual
-                ? fences.shortcuts().send(() -> link.send(quick.get()), () -> link.send(general.get()))
+                ? fences.shortcuts()
+                        .send("fencing_guard_quick_enter", () -> link.send(quick.get()), () -> link.send(general.get()))
                 : link.send(general.get());
     }
 
@@ -171,7 +172,7 @@ final class MySqlEntryCalls {
         return link.withRow(settings()
                 .flatMap(settings -> settings.isInCluster() || tokens.size() > 1
                         ? general.get()
-                        : fences.shortcuts().send(quick, general)));
+                        : fences.shortcuts().send("fencing_guard_quick_commit", quick, general)));
     }
 
     private Mono<MySqlSettings.OfSession> settings() {

@@ -123,6 +123,25 @@ final class MySqlFenceSql {
     }
 
     /**
+     * Returns the shortcut for {@link #advance} and {@link #begin}, which is only for a single server. It replies like
+     * {@code begin}, or with {@link #COMMITTED} if it has only advanced the fence.
+     */
+    FenceCall quickBegin(String resource, FencingToken token, Duration lease) {
+        return new FenceCall(
+                whatOfWrite(resource, token, null),
+                UNLIMITED + "CALL fencing_guard_quick_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, ?)",
+                0,
+                List.of(
+                        MySqlArguments.hex(resource),
+                        token.value(),
+                        holder(token),
+                        lease.toMillis(),
+                        lockSeconds,
+                        idleSeconds,
+                        graceMillis));
+    }
+
+    /**
      * Returns a {@linkplain MySqlWrite#isPlain plain} write that also checks the token. Send it in auto-commit, and
      * never to a cluster, because it only locks the fence. The call's parameters go between those of the user.
      *

@@ -40,7 +40,7 @@ import reactor.util.context.ContextView;
 /**
  * The guard that sends the calls of {@link MySqlFenceSql}.
  *
- * <p>An advance always commits by itself. It may have to wait for an earlier holder and end that session, and it looks
+ * <p>An advance that meets an earlier holder commits separately. It may have to terminate that session, and it looks
  * for the session in short transactions, which cannot run inside the work's. (E2, E13)
  */
 final class MySqlFences implements Fences {
@@ -247,10 +247,40 @@ final class MySqlFences implements Fences {
                         .onErrorMap(e -> errors.own(what, Stage.OPEN, e)));
     }
 
-    /** Only a separate advance ends the session of a paused holder. (E13) */
     @Override
-    public @Nullable BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
-        return null;
+    public BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
+        return this::advancingWrite;
+    }
+
+    /** Returns a write that first advances the fence. If that advance commits separately, a normal begin follows. */
+    private GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
+        GuardTransaction.Plan write = write(resource, token, null);
+        String what = write.description();
+        return new GuardTransaction.Plan(
+                what,
+                transaction -> advanceForWrite(transaction, what, resource, token)
+                        .doOnNext(this::reportEnded)
+                        .onErrorMap(e -> errors.ofFence(what, resource, token, e))
+                        .flatMap(reply -> reply.text().equals(MySqlFenceSql.COMMITTED)
+                                ? write.open().apply(transaction)
+                                : Mono.just(MySqlDialect.begun(transaction, reply))),
+                write.commit());
+    }
+
+    /**
+     * Sends {@link MySqlFenceSql#quickBegin}, or else a separate advance. A cluster needs the latter, because only a
+     * commit proves that this node has applied the previous holder's writes. (E2)
+     */
+    private Mono<Reply> advanceForWrite(
+            GuardTransaction<?> transaction, String what, String resource, FencingToken token) {
+        MonitoredSession<?> link = transaction.monitored();
+        Supplier<Mono<Reply>> quick =
+                () -> link.send(fence.quickBegin(resource, token, lease(transaction.context(), token)));
+        Supplier<Mono<Reply>> separate = () -> send(link, fence.advance(resource, token), "fencing_guard_advance_2");
+        return link.withRow(settings.of(link, what)
+                .flatMap(server -> server.isInCluster()
+                        ? separate.get()
+                        : shortcuts.send("fencing_guard_quick_begin", quick, separate)));
     }
 
     @Override

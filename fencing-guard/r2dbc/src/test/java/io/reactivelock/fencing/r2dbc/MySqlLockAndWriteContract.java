@@ -1,0 +1,206 @@
+package io.reactivelock.fencing.r2dbc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.testservers.MySqlFlavour;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+
+/** {@code lockAndWrite} on MySQL and MariaDB. The other sessions call the procedures that released clients call. */
+public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MySqlGuardDatabase> {
+    /** The first arguments of a procedure, for the previous holder. */
+    private final String previousLease = "'" + resource + "', 33, X'01'";
+
+    protected MySqlLockAndWriteContract(GuardPair<MySqlGuardDatabase> pair) {
+        super(pair);
+    }
+
+    @Test
+    void commitsTheAdvanceWithTheWork() { // E2
+        assumeCombinedCall();
+        advancePreviousHolder();
+        Sinks.Empty<Void> end = Sinks.empty();
+        Mono<String> write = open(work -> guard.lockAndWrite(locks, request, work), end);
+
+        assertThat(database.highest(resource)).isEqualTo(33);
+        end.tryEmitEmpty();
+
+        assertThat(await(write)).isEqualTo("done");
+        assertThat(database.highest(resource)).isEqualTo(34);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"@transactions", "@statements"})
+    void terminatesASessionOfThePreviousHolder(String namedLocks) { // E13, E23
+        advancePreviousHolder();
+        GuardSession previous = connect(guard);
+        takeNamedLock(previous, namedLocks);
+
+        assertThat(await(guard.lockAndWrite(locks, request, this::addOne))).isOne();
+
+        failure(insert(previous));
+    }
+
+    @Test
+    void terminatesAProcedureThatStartedWhileItWaitedForTheFence() { // E23
+        advancePreviousHolder();
+        GuardSession previous = lockTheIndexEntry();
+        Mono<Long> write = start(guard.lockAndWrite(locks, request, this::addOne));
+        database.awaitBlocked("fencing_guard", 1);
+
+        takeNamedLock(previous, "@statements");
+        await(previous.commit().onErrorComplete()); // the KILL can overtake the reply
+
+        assertThat(await(write)).isOne();
+        failure(insert(previous));
+    }
+
+    @Test
+    void readsACommitThatDidNotWriteTheFenceRow() { // E7
+        advancePreviousHolder();
+        GuardSession previous = lockTheIndexEntry();
+        await(addOne(previous));
+        boolean isMariaDb = database.server().flavour() == MySqlFlavour.MARIADB;
+        GuardSubject subject = isMariaDb ? opened(database, Map.of("innodb_snapshot_isolation", "ON")) : guard;
+
+        Mono<Long> read = start(subject.lockAndWrite(locks, request, session -> session.number(amount())));
+        database.awaitBlocked("fencing_guard", 1);
+        await(previous.commit());
+
+        assertThat(await(read)).isOne();
+    }
+
+    @Test
+    void terminatesAPausedWriteOfThePreviousHolder() { // E13
+        advancePreviousHolder();
+        GuardSession previous = connect(guard);
+        await(previous.run("CALL fencing_guard_begin(" + previousLease + ", 1, 100, 600, '')")
+                .then(addOne(previous)));
+
+        assertThat(await(guard.lockAndWrite(locks, request, this::addOne))).isOne();
+
+        failure(insert(previous));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"fencing_guard_advance_2, false", "fencing_guard_advance_3, false", "fencing_guard_advance_3, true"})
+    void letsAReleasedClientTerminatePausedWork(String advance, boolean isNewName) { // E13
+        assumeCombinedCall();
+        await(guard.lockAndWrite(locks, isNewName ? LockRequest.of(Database.resource()) : request, this::addOne));
+        LockClient stopped = withoutExpiry(backend);
+        Sinks.Empty<Void> end = Sinks.empty();
+        Mono<String> paused =
+                open(work -> guard.lockAndWrite(stopped, request.leaseTime(Duration.ofSeconds(3)), work), end);
+
+        database.execute("CALL " + advance + "('" + resource + "', 1000, X'02', 20, 0)");
+        end.tryEmitEmpty();
+
+        failure(paused);
+        await(stopped.close());
+        assertThat(written()).isZero();
+    }
+
+    /** InnoDB rolls back the transaction that has written less. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void losesNoUpdateInADeadlockWithThePreviousHolder(boolean isWorkLarger) { // E1, E4
+        assumeCombinedCall();
+        advancePreviousHolder();
+        GuardSession previous = connect(guard);
+        String ballast = "INSERT INTO log (seq) VALUES (0)" + ", (0)".repeat(50);
+        Sinks.Empty<Void> resume = Sinks.empty();
+        Mono<String> write = open(
+                work -> guard.lockAndWrite(
+                        locks,
+                        request,
+                        session -> session.run(isWorkLarger ? ballast : "DO 0")
+                                .then(work.apply(session))
+                                .delayUntil(done -> addOne(session))),
+                resume);
+        await(previous.run("CALL fencing_guard_quick_enter(" + previousLease + ", FALSE, 'compare,begin', 100, 0)"));
+        await(previous.run(isWorkLarger ? "DO 0" : ballast).then(addOne(previous)));
+        Mono<Void> commit = start(previous.run("CALL fencing_guard_quick_commit(" + previousLease + ", FALSE, 100)"));
+        database.awaitBlocked("fencing_guard", 1);
+
+        resume.tryEmitEmpty();
+
+        assertState(failure(isWorkLarger ? commit : write), SERIALISATION_FAILURE);
+        await(isWorkLarger ? write.then() : commit);
+        assertThat(database.highest(resource)).isEqualTo(isWorkLarger ? 34 : 33);
+        assertThat(await(guard.lockAndWrite(locks, request, this::addOne))).isEqualTo(2);
+    }
+
+    @Test
+    void startsANewNameAboveTheFloorAndBlocksNoOtherName() { // E12
+        MySqlGuardDatabase own = another();
+        own.execute("CALL fencing_guard_raise_2(100)");
+        GuardSubject subject = opened(own, Map.of());
+        Sinks.Empty<Void> end = Sinks.empty();
+        Mono<String> write = open(work -> subject.lockAndWrite(locks, request, work), end);
+
+        assertThat(own.highest(resource)).isGreaterThan(100);
+        await(subject.with(SHORT_WAIT).lockAndWrite(locks, LockRequest.of(resource + "a"), this::insert));
+        own.execute("SELECT token FROM fencing_guard WHERE resource = '' FOR UPDATE NOWAIT");
+        end.tryEmitEmpty();
+
+        assertThat(await(write)).isEqualTo("done");
+    }
+
+    @Test
+    void keepsTheIsolationLevelOfTheSessionForANewName() {
+        await(guard.advance(Database.resource(), first)); // creates the floor
+        Mono<Void> change = addOne(connect(guard)).then();
+
+        Long reread = await(at("REPEATABLE READ")
+                .lockAndWrite(
+                        locks,
+                        request,
+                        session -> session.number(amount()).then(change).then(session.number(amount()))));
+
+        assertThat(reread).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"fencing_guard_quick_begin", "fencing_guard_quick_find"})
+    void advancesSeparatelyWithoutAnOptionalProcedure(String procedure) {
+        MySqlGuardDatabase own = another();
+        own.execute("DROP PROCEDURE " + procedure);
+        GuardSubject subject = single(own);
+
+        await(subject.lockAndWrite(locks, request, this::insert).repeat(1).then(subject.verifySchema()));
+
+        assertThat(own.number(countWritten())).isEqualTo(2);
+        assertThat(own.highest(resource)).isEqualTo(2);
+    }
+
+    private void assumeCombinedCall() {
+        assumeTrue(guard.hasLockAndWrite(), "this driver's guard has only withLock and write");
+    }
+
+    private void advancePreviousHolder() {
+        database.execute("CALL fencing_guard_advance(" + previousLease + ", 100)");
+        backend.counter.set(33);
+    }
+
+    /** Returns a transaction that has passed the commit check of an application transaction. */
+    private GuardSession lockTheIndexEntry() {
+        GuardSession session = begin(READ_COMMITTED);
+        String lease = "CONCAT(HEX('" + resource + "'), ':33:', RPAD('01', 32, '0'), ':0,')";
+        await(session.run("CALL fencing_guard_hold(" + lease + ", 'check', 100, FALSE)"));
+        return session;
+    }
+
+    private void takeNamedLock(GuardSession session, String set) {
+        await(session.run("CALL fencing_guard_name_entries('" + resource + "', @transactions, @statements)"));
+        await(session.run("DO GET_LOCK(CONCAT(" + set + ", 31), 0)"));
+    }
+}
