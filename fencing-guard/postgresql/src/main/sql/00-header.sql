@@ -18,7 +18,8 @@
 --                            terminate_as_login, spares_sessions, entered_sessions, exclude_2, is_vacant, revoke_2,
 --                            vet_2, lay_floor, holds, admits, admits_as_login, await_entry, require_fresh,
 --                            enter_as_login, lock_table, enforce_2, of_key_2, rows_2, require_right, vet_raise,
---                            lift_floor, raise_batch, raise_entered, begin_cleaning, clean_batch
+--                            lift_floor, raise_batch, raise_entered, begin_cleaning, clean_batch, triggers,
+--                            enter_uncached
 -- only older releases        advance_rows, check_all, check_once, confirm, confirm_rows, passed, refuse, refused,
 --                            still_passed, try_enter, note, before_write, exclude_former
 --

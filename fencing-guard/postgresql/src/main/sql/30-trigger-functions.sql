@@ -68,12 +68,12 @@ $guard$;
 -- the entries of its many fences by itself.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_before_write_2() RETURNS trigger LANGUAGE plpgsql AS $guard$
 BEGIN
-    IF (NEW.token OPERATOR(pg_catalog.>) OLD.token) IS TRUE
+    IF (NEW.token OPERATOR(pg_catalog.>) coalesce(OLD.token, 0)) IS TRUE
         AND pg_catalog.octet_length(NEW.holder) OPERATOR(pg_catalog.=) 32
         AND pg_catalog.btrim(pg_catalog.textsend(NEW.holder), '0123456789abcdef'::pg_catalog.bytea)
             OPERATOR(pg_catalog.=) ''::pg_catalog.bytea
         AND NEW.holder OPERATOR(pg_catalog.<>) '00000000000000000000000000000000'
-        AND pg_catalog.pg_try_advisory_xact_lock(guard_schema.fencing_guard_key(NEW.resource))
+        AND (OLD.token IS NULL OR pg_catalog.pg_try_advisory_xact_lock(guard_schema.fencing_guard_key(NEW.resource)))
     THEN
         RETURN NEW;
     END IF;
@@ -90,14 +90,17 @@ $guard$;
 
 -- Excludes the transactions that entered a fence before it was deleted. Nobody can enter an uncommitted row, so a free
 -- key is not kept. Triggers run in the order of their names, so a stale token has already lost its holder here.
-CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_exclude_former_2() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_exclude_former_2() RETURNS trigger LANGUAGE plpgsql AS $guard$
 BEGIN
-    IF NEW.resource = '' OR guard_schema.fencing_guard_is_vacant(NEW.resource) THEN
+    IF NEW.resource OPERATOR(pg_catalog.=) ''
+        OR (pg_catalog.pg_try_advisory_lock(guard_schema.fencing_guard_key(NEW.resource))
+            AND pg_catalog.pg_advisory_unlock(guard_schema.fencing_guard_key(NEW.resource)))
+    THEN
         RETURN NULL;
     END IF;
     PERFORM guard_schema.fencing_guard_exclude_2(fence.resource) FROM guard_schema.fencing_guard AS fence
-    WHERE fence.resource = NEW.resource AND fence.holder <> repeat('0', 32);
+    WHERE fence.resource OPERATOR(pg_catalog.=) NEW.resource
+        AND fence.holder OPERATOR(pg_catalog.<>) '00000000000000000000000000000000';
     RETURN NULL;
 END
 $guard$;
@@ -131,20 +134,22 @@ $guard$;
 -- Makes a new or recreated resource start above all deleted tokens. A row that is restored below the floor is raised to
 -- it and has no holder, so its former holder must acquire again. The lock keeps the floor from rising until the row is
 -- committed.
-CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_after_insert() RETURNS trigger
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_after_insert() RETURNS trigger LANGUAGE plpgsql AS $guard$
 DECLARE
-    v_stack text;
-    v_floor bigint;
+    v_stack pg_catalog.text;
+    v_floor pg_catalog.int8;
 BEGIN
-    PERFORM guard_schema.fencing_guard_lay_floor();
-    SELECT fence.token INTO v_floor FROM guard_schema.fencing_guard AS fence WHERE fence.resource = '' FOR SHARE;
-    IF NEW.token <= v_floor THEN
-        UPDATE guard_schema.fencing_guard AS fence SET token = v_floor, holder = repeat('0', 32)
-        WHERE fence.resource = NEW.resource;
-        -- the advance of format 1 does not read its row again: it relies on this trigger to refuse the token
+    SELECT token INTO v_floor FROM guard_schema.fencing_guard WHERE resource OPERATOR(pg_catalog.=) '' FOR SHARE;
+    IF NOT FOUND THEN
+        PERFORM guard_schema.fencing_guard_lay_floor();
+        SELECT token INTO v_floor FROM guard_schema.fencing_guard WHERE resource OPERATOR(pg_catalog.=) '' FOR SHARE;
+    END IF;
+    IF NEW.token OPERATOR(pg_catalog.<=) v_floor THEN
+        UPDATE guard_schema.fencing_guard AS fence SET token = v_floor, holder = '00000000000000000000000000000000'
+        WHERE fence.resource OPERATOR(pg_catalog.=) NEW.resource;
+        -- the advance of format 1 does not read its row again: it relies on this trigger to reject the token
         GET DIAGNOSTICS v_stack = PG_CONTEXT;
-        IF strpos(v_stack, 'fencing_guard_advance(text,') > 0 THEN
+        IF pg_catalog.strpos(v_stack, 'fencing_guard_advance(text,') OPERATOR(pg_catalog.>) 0 THEN
             PERFORM guard_schema.fencing_guard_stale(NEW.resource, NEW.token, v_floor);
         END IF;
     END IF;

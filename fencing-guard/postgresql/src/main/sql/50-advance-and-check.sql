@@ -78,6 +78,16 @@ BEGIN
     IF p_token OPERATOR(pg_catalog.<=) 4611686018427387904 THEN
         UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = pg_catalog.now()
         WHERE fence.resource OPERATOR(pg_catalog.=) p_resource AND fence.token OPERATOR(pg_catalog.<) p_token;
+        IF FOUND THEN
+            RETURN;
+        END IF;
+        INSERT INTO guard_schema.fencing_guard (resource, token, holder) VALUES (p_resource, p_token, p_holder)
+        ON CONFLICT DO NOTHING;
+        IF FOUND THEN
+            -- a new row may have been raised to the floor
+            PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
+                AND fence.token OPERATOR(pg_catalog.=) p_token AND fence.holder OPERATOR(pg_catalog.=) p_holder;
+        END IF;
     END IF;
     IF NOT FOUND THEN
         PERFORM guard_schema.fencing_guard_advance_2(p_resource, p_token, p_holder, p_lock_timeout);
@@ -131,9 +141,22 @@ BEGIN
     WHERE fence.resource OPERATOR(pg_catalog.=) p_resource AND fence.token OPERATOR(pg_catalog.<) p_token
         AND p_token OPERATOR(pg_catalog.<=) 4611686018427387904 FOR UPDATE SKIP LOCKED;
     IF NOT FOUND THEN
-        IF guard_schema.fencing_guard_is_vacant(p_resource) THEN
+        IF NOT (pg_catalog.pg_try_advisory_lock(guard_schema.fencing_guard_key(p_resource))
+            AND pg_catalog.pg_advisory_unlock(guard_schema.fencing_guard_key(p_resource)))
+        THEN
+            RETURN false;
+        END IF;
+        -- the row may exist and be locked, in which case the INSERT could wait for it
+        PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource;
+        IF FOUND OR p_token OPERATOR(pg_catalog.>) 4611686018427387904 THEN
             RETURN guard_schema.fencing_guard_try_advance(p_resource, p_token, p_holder);
         END IF;
+        INSERT INTO guard_schema.fencing_guard (resource, token, holder) VALUES (p_resource, p_token, p_holder)
+        ON CONFLICT DO NOTHING;
+        -- another session may have inserted the row, or fencing_guard_after_insert may have raised it to the floor
+        PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
+            AND fence.token OPERATOR(pg_catalog.=) p_token AND fence.holder OPERATOR(pg_catalog.=) p_holder;
+        RETURN FOUND;
     ELSIF pg_catalog.pg_try_advisory_xact_lock(guard_schema.fencing_guard_key(p_resource)) THEN
         UPDATE guard_schema.fencing_guard AS fence SET token = p_token, holder = p_holder, advanced_at = pg_catalog.now()
         WHERE fence.resource OPERATOR(pg_catalog.=) p_resource;

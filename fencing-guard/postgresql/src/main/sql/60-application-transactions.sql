@@ -77,17 +77,17 @@ BEGIN
 END
 $guard$;
 
--- Extends fencing_guard3_enter, and does its usual case more cheaply. An entry keeps later holders out only through two
--- triggers, so each call demands them, also the one before the commit. The note of the entry ends with their versions.
--- If a trigger has been changed since, a fence may have risen unseen, and the token is checked again. An old snapshot
--- shows such a change only as an xmax, so that version is null. The planner's setting keeps the search on the index:
--- a scan of a small catalogue looks cheaper, but reads the triggers of all tables and foreign keys.
-CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_enter_2(p_resource text, p_token bigint, p_holder text)
-LANGUAGE plpgsql SET enable_seqscan = off AS $guard$
+-- Runs fencing_guard3_enter after verifying the triggers fencing_guard_vet and fencing_guard_exclude, without which an
+-- advance would not wait for the entry. It appends their row versions in pg_trigger to the entry's marker. If the
+-- versions differ at the commit check, the fence may have risen unnoticed, so the token is checked again. An old
+-- snapshot shows a changed trigger only by its xmax, and that version counts as null. Without enable_seqscan = off, the
+-- planner would scan a small pg_trigger, including the triggers of all other tables and foreign keys.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enter_uncached(p_resource text, p_token bigint, p_holder text)
+RETURNS void LANGUAGE plpgsql SET enable_seqscan = off AS $guard$
 DECLARE
     v_entered  pg_catalog.text := pg_catalog.current_setting('fencing_guard.entered', true);
     v_versions pg_catalog.xid[];
-    v_note     pg_catalog.text;
+    v_marker   pg_catalog.text;
     v_unused   pg_catalog.text;
 BEGIN
     -- each transaction prepares the expressions that it reaches, so the rare half of a condition has its own IF
@@ -100,8 +100,8 @@ BEGIN
         WHERE tgrelid OPERATOR(pg_catalog.=) 'guard_schema.fencing_guard'::pg_catalog.regclass::pg_catalog.oid
             AND tgname OPERATOR(pg_catalog.=) ANY ('{fencing_guard_vet,fencing_guard_exclude}'::pg_catalog.name[])
             AND tgenabled OPERATOR(pg_catalog.=) ANY ('{A,O}'::pg_catalog."char"[]));
-    v_note := pg_catalog.concat(guard_schema.fencing_guard_entry(p_resource, p_token, p_holder), v_versions);
-    IF pg_catalog.strpos(v_entered, v_note) OPERATOR(pg_catalog.>) 0 THEN
+    v_marker := pg_catalog.concat(guard_schema.fencing_guard_entry(p_resource, p_token, p_holder), v_versions);
+    IF pg_catalog.strpos(v_entered, v_marker) OPERATOR(pg_catalog.>) 0 THEN
         IF v_versions[1] IS NOT NULL AND v_versions[2] IS NOT NULL THEN
             RETURN;
         END IF;
@@ -114,21 +114,77 @@ BEGIN
         v_unused := pg_catalog.set_config('tcp_keepalives_idle', '30', true);
         v_unused := pg_catalog.set_config('tcp_keepalives_interval', '10', true);
     END IF;
-    IF current_user OPERATOR(pg_catalog.=) session_user
-        AND pg_catalog.current_setting('transaction_isolation') OPERATOR(pg_catalog.=) 'read committed'
-        AND pg_catalog.pg_try_advisory_xact_lock_shared(guard_schema.fencing_guard_key(p_resource))
-        AND pg_catalog.pg_try_advisory_lock_shared(guard_schema.fencing_guard_key(''))
-        AND pg_catalog.pg_advisory_unlock_shared(guard_schema.fencing_guard_key(''))
-    THEN
-        PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
-            AND fence.token OPERATOR(pg_catalog.=) p_token AND fence.holder OPERATOR(pg_catalog.=) p_holder;
+    -- fencing_guard_enter_prepared would return at once if it found an earlier marker
+    v_unused := pg_catalog.set_config('fencing_guard.entered', '', true);
+    v_unused := guard_schema.fencing_guard_enter_prepared(p_resource, p_token, p_holder);
+    v_unused := pg_catalog.set_config('fencing_guard.entered', pg_catalog.concat(v_entered, v_marker), true);
+END
+$guard$;
+
+-- Returns the row versions of the same two triggers, or null unless both are enabled and no transaction has begun to
+-- change them. The function is deliberately declared IMMUTABLE, so that the planner stores its result in the caller's
+-- cached plan. The argument must be a regclass constant, which makes any DDL on that table invalidate the plan.
+-- Without "xmax = 0", a plan made under an old snapshot would cache a disabled trigger as enabled.
+CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_triggers(p_table regclass) RETURNS text
+LANGUAGE plpgsql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $guard$
+BEGIN
+    RETURN (SELECT array_agg(xmin ORDER BY tgname)::text FROM pg_trigger WHERE tgrelid = p_table AND xmax = 0
+        AND tgname IN ('fencing_guard_vet', 'fencing_guard_exclude') AND tgenabled IN ('A', 'O') HAVING count(*) = 2);
+END
+$guard$;
+
+-- Runs the entry check or the commit check of an application's transaction. It has the effect of
+-- fencing_guard_enter_uncached, but handles the two common cases without querying pg_trigger.
+--
+-- During a transaction, a session learns of invalidated plans only when it takes a new table lock, so both cases compare
+-- the versions after such a lock. The commit check's LOCK TABLE also keeps the triggers unchanged until the commit.
+CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_enter_2(p_resource text, p_token bigint, p_holder text)
+LANGUAGE plpgsql AS $guard$
+DECLARE
+    v_entered  pg_catalog.text := pg_catalog.current_setting('fencing_guard.entered', true);
+    v_versions pg_catalog.text := guard_schema.fencing_guard_triggers('guard_schema.fencing_guard'::pg_catalog.regclass);
+    v_marker   pg_catalog.text := pg_catalog.textcat(guard_schema.fencing_guard_entry(p_resource, p_token, p_holder), v_versions);
+    v_unused   pg_catalog.text;
+BEGIN
+    IF pg_catalog.strpos(v_entered, v_marker) OPERATOR(pg_catalog.>) 0 THEN
+        -- the commit check: this transaction has already entered
+        BEGIN
+            LOCK TABLE ONLY guard_schema.fencing_guard IN ROW EXCLUSIVE MODE NOWAIT;
+            IF v_versions OPERATOR(pg_catalog.=)
+                guard_schema.fencing_guard_triggers('guard_schema.fencing_guard'::pg_catalog.regclass)
+            THEN
+                RETURN;
+            END IF;
+        EXCEPTION WHEN lock_not_available OR insufficient_privilege THEN
+            NULL; -- falls through to the uncached check
+        END;
+    ELSIF pg_catalog.pg_current_xact_id_if_assigned() IS NULL THEN
+        -- the entry check: this transaction has written nothing yet
+        IF pg_catalog.current_setting('transaction_read_only') OPERATOR(pg_catalog.=) 'on' THEN
+            RETURN;
+        ELSIF current_user OPERATOR(pg_catalog.=) session_user
+            AND pg_catalog.pg_try_advisory_xact_lock_shared(guard_schema.fencing_guard_key(p_resource))
+            AND pg_catalog.pg_try_advisory_lock_shared(guard_schema.fencing_guard_key(''))
+            AND pg_catalog.pg_advisory_unlock_shared(guard_schema.fencing_guard_key(''))
+        THEN
+            IF pg_catalog.current_setting('transaction_isolation') OPERATOR(pg_catalog.<>) 'read committed' THEN
+                v_unused := guard_schema.fencing_guard_require_fresh(p_resource);
+            END IF;
+            PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource OPERATOR(pg_catalog.=) p_resource
+                AND fence.token OPERATOR(pg_catalog.=) p_token AND fence.holder OPERATOR(pg_catalog.=) p_holder;
+        END IF;
+        IF FOUND AND v_versions OPERATOR(pg_catalog.=)
+            guard_schema.fencing_guard_triggers('guard_schema.fencing_guard'::pg_catalog.regclass)
+        THEN
+            IF pg_catalog.current_setting('tcp_keepalives_idle')::pg_catalog.int4 OPERATOR(pg_catalog.>) 30 THEN
+                v_unused := pg_catalog.set_config('tcp_keepalives_idle', '30', true);
+                v_unused := pg_catalog.set_config('tcp_keepalives_interval', '10', true);
+            END IF;
+            v_unused := pg_catalog.set_config('fencing_guard.entered', pg_catalog.concat(v_entered, v_marker), true);
+            RETURN;
+        END IF;
     END IF;
-    IF NOT FOUND THEN
-        -- it would return at once if it found an earlier note
-        v_unused := pg_catalog.set_config('fencing_guard.entered', '', true);
-        v_unused := guard_schema.fencing_guard_enter_prepared(p_resource, p_token, p_holder);
-    END IF;
-    v_unused := pg_catalog.set_config('fencing_guard.entered', pg_catalog.concat(v_entered, v_note), true);
+    v_unused := guard_schema.fencing_guard_enter_uncached(p_resource, p_token, p_holder);
 END
 $guard$;
 
@@ -140,8 +196,8 @@ DECLARE
 BEGIN
     FOREACH v_version IN ARRAY ARRAY['', '_2'] LOOP
         EXECUTE (SELECT format('CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enter_prepared%s('
-                || 'p_resource text, p_token bigint, p_holder text) RETURNS void LANGUAGE plpgsql %s AS %L',
-                v_version, 'SET ' || proconfig[1], prosrc)
+                || 'p_resource text, p_token bigint, p_holder text) RETURNS void LANGUAGE plpgsql AS %L',
+                v_version, prosrc)
             FROM pg_proc
             WHERE oid = format('guard_schema.fencing_guard3_enter%s(text, bigint, text)', v_version)::regprocedure);
     END LOOP;

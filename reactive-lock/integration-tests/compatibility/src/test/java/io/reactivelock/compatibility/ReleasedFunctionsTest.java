@@ -39,6 +39,19 @@ class ReleasedFunctionsTest {
     /** Today's function has other parameters than that of format 1, so both coexist. */
     private static final String NOTE = "fencing_guard_note";
 
+    /**
+     * The routines whose current body is only faster than the released one, with a hash of that body. A released script
+     * may restore the slower body at any time. {@code FirstAdvanceTest} and {@code CachedPlansTest} run both, and any
+     * further change needs the same evidence before it gets a new hash here.
+     */
+    private static final Map<String, String> EQUIVALENT = Map.of(
+            "fencing_guard_before_write_2", "38185465",
+            "fencing_guard_exclude_former_2", "483c5a02",
+            "fencing_guard_after_insert", "3ff0b85c",
+            "fencing_guard_advance_3", "87901cb7",
+            "fencing_guard_try_advance_2", "edb5d8a8",
+            "fencing_guard3_enter_2", "a8afa0f4");
+
     /** The releases that every build compiles. The nightly run adds the others. */
     static Stream<Release> firstAndNewest() {
         return Stream.of(Release.F91FA14, Release.newest());
@@ -54,6 +67,11 @@ class ReleasedFunctionsTest {
         Map<String, String> today = bodies(Release.checkout(), SCRIPTS);
         Map<String, String> released = bodies(release.sources(), release == Release.F91FA14 ? FIRST_SCRIPTS : SCRIPTS);
         released.keySet().retainAll(today.keySet());
+        EQUIVALENT.forEach(
+                (name, hash) -> assertThat(Integer.toHexString(today.get(name).hashCode()))
+                        .as("the hash of %s, whose body must stay equivalent to the released one", name)
+                        .isEqualTo(hash));
+        released.keySet().removeAll(EQUIVALENT.keySet());
         released.remove(RAISE);
         released.remove(TERMINATE);
         if (release == Release.F91FA14) {
