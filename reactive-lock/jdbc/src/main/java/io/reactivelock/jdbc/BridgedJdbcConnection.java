@@ -85,7 +85,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
             Connection connection = source.open();
             Connection driver = connection;
             try {
-                driver = JdbcConnections.ofDriver(connection);
+                driver = JdbcConnections.unwrapPhysical(connection);
                 return new BridgedJdbcConnection(source, connection, driver, database, replyTimeout);
             } catch (SQLException | RuntimeException e) {
                 source.evict(connection, driver);

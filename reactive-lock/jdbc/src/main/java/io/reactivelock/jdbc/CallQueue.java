@@ -5,9 +5,6 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import reactor.core.scheduler.Schedulers;
@@ -25,9 +22,7 @@ final class CallQueue {
     private static final Semaphore SIGNALS = new Semaphore(MOST_SIGNALS);
     private static final int IDLE_SECONDS = 10;
 
-    /** Never queues a call behind that of another connection. It needs no shutdown, because its idle threads end. */
-    private static final Executor THREADS = new RetryingExecutor(new ThreadPoolExecutor(
-            0, Integer.MAX_VALUE, IDLE_SECONDS, TimeUnit.SECONDS, new SynchronousQueue<>(), Threads::create));
+    private static final Executor THREADS = RetryingExecutor.cached(Threads.FACTORY, IDLE_SECONDS);
 
     private final Queue<Call> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean isBusy = new AtomicBoolean();

@@ -1,7 +1,8 @@
 package io.reactivelock.jdbc;
 
 import io.reactivelock.sql.internal.pools.JdbcConnections;
-import io.reactivelock.sql.internal.pools.PoolTwin;
+import io.reactivelock.sql.internal.pools.KnownPools;
+import io.reactivelock.sql.internal.pools.UnpooledSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
@@ -26,7 +27,9 @@ interface Source {
     }
 
     static Source of(DataSource dataSource) throws SQLException {
-        return PoolTwin.of(dataSource).<Source>map(BesidePool::new).orElseGet(() -> new Plain(dataSource));
+        return KnownPools.unpooledSource(dataSource)
+                .<Source>map(BesidePool::new)
+                .orElseGet(() -> new Plain(dataSource));
     }
 
     default Database database() throws SQLException {
@@ -40,10 +43,10 @@ interface Source {
     }
 
     /** Opens connections outside a pool, because threads that wait for a lock can hold all that are inside it. */
-    record BesidePool(PoolTwin twin) implements Source {
+    record BesidePool(UnpooledSource unpooled) implements Source {
         @Override
         public Connection open() throws SQLException {
-            return twin.connect();
+            return unpooled.connect();
         }
 
         @Override
@@ -57,12 +60,12 @@ interface Source {
 
         @Override
         public Optional<String> url() {
-            return twin.url();
+            return unpooled.url();
         }
 
         @Override
         public Optional<DataSource> poolWithSameTables() {
-            return twin.poolWithSameTables();
+            return unpooled.poolWithSameTables();
         }
     }
 

@@ -1,8 +1,10 @@
 package io.reactivelock.jdbc;
 
+import io.reactivelock.sql.internal.RetryingExecutor;
 import io.reactivelock.sql.internal.pools.SqlFirewall;
 import java.sql.SQLException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -10,6 +12,8 @@ import reactor.core.scheduler.Schedulers;
 
 /** The threads that block in the driver. They are the backend's own, because a busy application must delay no call. */
 final class Threads {
+    static final ThreadFactory FACTORY = task -> RetryingExecutor.newThread("reactive-lock-jdbc", task);
+
     private Threads() {}
 
     /** A call of the driver. */
@@ -18,18 +22,12 @@ final class Threads {
         T call() throws SQLException;
     }
 
-    static Thread create(Runnable work) {
-        Thread thread = new Thread(null, work, "reactive-lock-jdbc", 0, false);
-        thread.setDaemon(true);
-        return thread;
-    }
-
     /**
      * Runs a call to its end, even after a cancel, and signals on the parallel scheduler. The thread is new, so it has no
      * thread-local value by which a {@code DataSource} could choose another database.
      */
     static <T> Mono<T> runAlone(Blocking<T> call) {
-        return runAlone(work -> create(work).start(), call);
+        return runAlone(work -> FACTORY.newThread(work).start(), call);
     }
 
     /** Signals an error at the process's limit of threads. A thrown one would stop the pool of sessions for good. */

@@ -2,7 +2,6 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BorrowLimit;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -28,8 +27,7 @@ record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements Data
 
     @Override
     public Connection limit(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
-        return PoolWait.borrow(
-                guard.lazyDatabase().knownOrAssumed(), () -> JdbcConnections.finishSetUp(pool, borrow.run()));
+        return PoolWait.borrow(guard.lazyDatabase().knownOrAssumed(), borrow);
     }
 
     @Override

@@ -9,7 +9,6 @@ import java.sql.SQLNonTransientException;
 import java.sql.SQLTransientException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
@@ -23,7 +22,7 @@ final class JdbcCalls {
      * Runs the guard's statements for callers that must not block, and its cancels. A connection needs one thread
      * at a time. A shared scheduler could queue a commit behind the job that waits for it.
      */
-    static final Executor THREADS = new RetryingExecutor(Executors.newCachedThreadPool(JdbcCalls::thread));
+    static final Executor THREADS = RetryingExecutor.cached(JdbcCalls::thread, 60);
 
     private JdbcCalls() {}
 
@@ -40,9 +39,7 @@ final class JdbcCalls {
     }
 
     static Thread thread(Runnable work) {
-        Thread thread = new Thread(null, work, "fencing-guard-jdbc-" + NUMBERS.incrementAndGet(), 0, false);
-        thread.setDaemon(true);
-        return thread;
+        return RetryingExecutor.newThread("fencing-guard-jdbc-" + NUMBERS.incrementAndGet(), work);
     }
 
     /** Runs a call for each subscription. A cancel does not stop it. */

@@ -10,9 +10,8 @@ import io.reactivelock.fencing.internal.postgresql.PostgresDialect;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.fencing.postgresql.FenceErrors;
-import io.reactivelock.sql.internal.pools.JdbcConnections;
-import io.reactivelock.sql.internal.pools.OutsidePool;
-import io.reactivelock.sql.internal.pools.PlainSources;
+import io.reactivelock.sql.internal.pools.KnownPools;
+import io.reactivelock.sql.internal.pools.PoolSetUp;
 import java.io.EOFException;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -49,7 +48,7 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options, Executor borrowers) {
         this.source = source;
         this.isMySql = isMySql;
-        this.mayRoute = !PlainSources.includes(source);
+        this.mayRoute = !KnownPools.hasSingleAddress(source);
         this.options = options;
         this.borrowers = borrowers;
     }
@@ -87,9 +86,8 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     @Override
     public Mono<SqlSession<JdbcSession>> connectOutsidePool() {
         return open(JdbcCalls.THREADS, () -> {
-            // Each login looks for the pool again, because a source may replace it to change the password.
-            OutsidePool found = OutsidePool.of(source).orElse(null);
-            return found == null ? source.getConnection() : found.connect();
+            Connection unpooled = KnownPools.connectOutside(source).orElse(null);
+            return unpooled != null ? unpooled : source.getConnection();
         });
     }
 
@@ -103,9 +101,17 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return ownPlace;
     }
 
+    /**
+     * Gets a connection on the current thread, and commits the pool's set-up statements on it. Every connection that
+     * the guard borrows, for itself or for a lock holder, must come through here.
+     */
+    Connection checkOut(Call<Connection> connect) throws SQLException {
+        return PoolSetUp.commit(source, connect.run());
+    }
+
     private Mono<SqlSession<JdbcSession>> open(Executor threads, Call<Connection> connect) {
         return JdbcCalls.on(threads, () -> {
-            Connection connection = JdbcConnections.finishSetUp(source, connect.run());
+            Connection connection = checkOut(connect);
             try {
                 FencedConnection.dismissInside(connection);
                 ownPlace = place(connection);

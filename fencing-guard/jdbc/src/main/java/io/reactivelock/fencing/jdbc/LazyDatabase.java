@@ -5,7 +5,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
-import io.reactivelock.sql.internal.pools.JdbcConnections;
+import io.reactivelock.sql.internal.pools.PoolSetUp;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -56,7 +56,7 @@ final class LazyDatabase {
         }
         Product product = Product.of(connection);
         if (product == Product.POSTGRESQL) {
-            JdbcConnections.warnOfOpenSetUp(source);
+            PoolSetUp.warnIfWrapped(source);
         }
         return of(product);
     }
@@ -78,7 +78,7 @@ final class LazyDatabase {
     Mono<Database> find() {
         return Mono.fromSupplier(found::get)
                 .switchIfEmpty(JdbcCalls.on(borrowers, () -> {
-                            try (Connection connection = JdbcConnections.finishSetUp(source, source.getConnection())) {
+                            try (Connection connection = postgres.pool().checkOut(source::getConnection)) {
                                 return of(connection);
                             }
                         })

@@ -26,7 +26,7 @@ final class PoolWait {
         PendingCalls pendingCalls = database.detector().forConnection(own::interrupt);
         pendingCalls.begin(PendingCalls.FOR_SERVER);
         try {
-            return borrow.run();
+            return database.pool().checkOut(borrow::run);
         } catch (SQLException e) {
             throw pendingCalls.isGivenUp()
                     ? new SQLTransientConnectionException("no connection within the silenceLimit", "08001", e)

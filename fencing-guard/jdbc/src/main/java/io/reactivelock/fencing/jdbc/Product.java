@@ -32,7 +32,7 @@ enum Product {
         if (product == null) {
             throw unfit("the database must be PostgreSQL, MySQL or MariaDB, but was " + about.getDatabaseProductName());
         }
-        if (product.isMySql() && JdbcDrivers.replaysTransactions(JdbcConnections.ofDriver(connection))) {
+        if (product.isMySql() && JdbcDrivers.replaysTransactions(JdbcConnections.unwrapPhysical(connection))) {
             throw unfit("transactionReplay must be false: the driver would repeat a transaction that has committed, or"
                     + " whose reads are outdated");
         }

@@ -67,6 +67,6 @@ final class ReadOnlyMode {
     }
 
     private Optional<DriverSocket> socket() throws SQLException {
-        return JdbcSocket.of(JdbcConnections.ofDriver(real));
+        return JdbcSocket.of(JdbcConnections.unwrapPhysical(real));
     }
 }

@@ -39,7 +39,7 @@ abstract class EvictionContract extends AnyPoolContract {
     void needsNoWarning(PooledDriver driver) throws SQLException {
         try (PoolOfOne pool = open(driver.connections());
                 Connection connection = pool.source().getConnection()) {
-            assertThat(JdbcConnections.evict(pool.source(), connection, JdbcConnections.ofDriver(connection)))
+            assertThat(JdbcConnections.evict(pool.source(), connection, JdbcConnections.unwrapPhysical(connection)))
                     .isTrue();
         }
     }

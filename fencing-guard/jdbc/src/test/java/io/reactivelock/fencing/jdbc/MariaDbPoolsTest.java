@@ -116,7 +116,7 @@ class MariaDbPoolsTest {
             String severed;
             try (Connection connection = pool.getConnection()) {
                 severed = PoolOfOne.ask(connection, shared.sessionId());
-                JdbcConnections.evict(pool, connection, JdbcConnections.ofDriver(connection));
+                JdbcConnections.evict(pool, connection, JdbcConnections.unwrapPhysical(connection));
             }
 
             try (Connection next = pool.getConnection()) {

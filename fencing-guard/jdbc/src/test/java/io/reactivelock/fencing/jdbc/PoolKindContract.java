@@ -2,7 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.sql.internal.pools.OutsidePool;
+import io.reactivelock.sql.internal.pools.KnownPools;
 import java.sql.Connection;
 import java.sql.SQLException;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,8 +18,7 @@ abstract class PoolKindContract extends EvictionContract {
                 Connection only = pool.source().getConnection()) {
             long lent = driver.sessionOf(only);
             long own;
-            try (Connection outside =
-                    OutsidePool.of(pool.source()).orElseThrow().connect()) {
+            try (Connection outside = KnownPools.connectOutside(pool.source()).orElseThrow()) {
                 own = driver.sessionOf(outside);
             }
 

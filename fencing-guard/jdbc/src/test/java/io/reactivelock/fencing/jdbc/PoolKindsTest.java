@@ -36,7 +36,7 @@ class PoolKindsTest {
     @EnumSource
     void findsTheSocketAndTheSessionOfEachDriver(PooledDriver driver) throws SQLException {
         try (Connection connection = driver.connections().getConnection()) {
-            Connection own = JdbcConnections.ofDriver(connection);
+            Connection own = JdbcConnections.unwrapPhysical(connection);
 
             assertThat(JdbcSocket.of(own).orElseThrow().ports().orElseThrow().remote())
                     .isEqualTo(driver.database().port());

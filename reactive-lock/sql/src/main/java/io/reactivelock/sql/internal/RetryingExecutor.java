@@ -1,34 +1,54 @@
 package io.reactivelock.sql.internal;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Offers a task again while the process is at its limit of threads. A lost call of a driver would keep its connection
- * for good, and so the pool would stay empty after the shortage. Thread-safe.
+ * The executor on which the guard and the JDBC lock backend run blocking JDBC calls. If the process cannot start
+ * another thread, it retries the task until it can. A dropped task would never release its connection, so the
+ * connection pool would stay exhausted after the shortage. Thread-safe.
  *
- * @param threads starts a thread if none is idle, and has no queue
+ * @param delegate an executor without a queue, which starts a thread if none is idle
  */
-public record RetryingExecutor(Executor threads) implements Executor {
+public record RetryingExecutor(Executor delegate) implements Executor {
     private static final Logger LOG = Loggers.getLogger(RetryingExecutor.class);
-    private static final int PAUSE_MILLIS = 100;
+    private static final int RETRY_DELAY_MILLIS = 100;
+
+    /**
+     * Creates an unbounded thread pool, so that no call waits behind that of another connection. It needs no shutdown,
+     * because its threads end after {@code idleSeconds} without work.
+     */
+    public static Executor cached(ThreadFactory factory, int idleSeconds) {
+        return new RetryingExecutor(new ThreadPoolExecutor(
+                0, Integer.MAX_VALUE, idleSeconds, TimeUnit.SECONDS, new SynchronousQueue<>(), factory));
+    }
+
+    /** Creates a daemon thread. It inherits no thread-locals, by which a routing data source could pick a database. */
+    public static Thread newThread(String name, Runnable task) {
+        Thread thread = new Thread(null, task, name, 0, false);
+        thread.setDaemon(true);
+        return thread;
+    }
 
     @Override
     public void execute(Runnable task) {
         try {
-            threads.execute(task);
+            delegate.execute(task);
         } catch (OutOfMemoryError noThread) {
             LOG.debug("A call of a driver waits for a thread", noThread); // the JVM has logged a warning
-            later(task);
+            retryLater(task);
         }
     }
 
-    private void later(Runnable task) {
+    private void retryLater(Runnable task) {
         try {
-            Schedulers.parallel().schedule(() -> execute(task), PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+            Schedulers.parallel().schedule(() -> execute(task), RETRY_DELAY_MILLIS, TimeUnit.MILLISECONDS);
         } catch (OutOfMemoryError noThread) {
             LOG.debug("The scheduler keeps the call until it can start its own thread", noThread);
         }

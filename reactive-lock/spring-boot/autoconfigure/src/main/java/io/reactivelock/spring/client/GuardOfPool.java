@@ -6,7 +6,7 @@ import io.reactivelock.spring.internal.pools.DataSourcePostProcessor;
 import io.reactivelock.spring.internal.pools.PoolFence;
 import io.reactivelock.spring.internal.pools.PoolProxy;
 import io.reactivelock.spring.internal.pools.PoolState;
-import io.reactivelock.sql.internal.pools.JdbcConnections;
+import io.reactivelock.sql.internal.pools.PoolSetUp;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
@@ -51,7 +51,7 @@ final class GuardOfPool {
         }
         // The pool takes a question for the product for a statement, and rolls back at the close.
         DataSource pool = bean instanceof PoolProxy proxy ? (DataSource) proxy.getWrappedObject() : bean;
-        try (Connection connection = JdbcConnections.finishSetUp(pool, bean.getConnection())) {
+        try (Connection connection = PoolSetUp.commit(pool, bean.getConnection())) {
             if (!JdbcFencingGuard.supports(connection)) {
                 absence = new StartupException(
                         "The fencing guard requires PostgreSQL, MySQL or MariaDB, but the DataSource is for "

@@ -7,7 +7,8 @@ import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
-import io.reactivelock.sql.internal.pools.PoolTwin;
+import io.reactivelock.sql.internal.pools.KnownPools;
+import io.reactivelock.sql.internal.pools.UnpooledSource;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
@@ -67,8 +68,8 @@ final class TestChecks {
      */
     private static FencingGuard besidePool(FencingGuard guard) {
         try {
-            return PoolTwin.of((DataSource) guard.fence())
-                    .<FencingGuard>map(twin -> JdbcFencingGuard.create(new Logins(twin), guard.options()))
+            return KnownPools.unpooledSource((DataSource) guard.fence())
+                    .<FencingGuard>map(unpooled -> JdbcFencingGuard.create(new Logins(unpooled), guard.options()))
                     .orElse(guard);
         } catch (SQLException unknownWrapper) {
             return guard;
@@ -76,15 +77,15 @@ final class TestChecks {
     }
 
     private static final class Logins extends AbstractDataSource {
-        private final PoolTwin twin;
+        private final UnpooledSource unpooled;
 
-        Logins(PoolTwin twin) {
-            this.twin = twin;
+        Logins(UnpooledSource unpooled) {
+            this.unpooled = unpooled;
         }
 
         @Override
         public Connection getConnection() throws SQLException {
-            return twin.connect();
+            return unpooled.connect();
         }
 
         @Override

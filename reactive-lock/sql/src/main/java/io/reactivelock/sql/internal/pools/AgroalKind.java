@@ -15,78 +15,87 @@ import javax.sql.XAConnection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Agroal, the pool of Quarkus, drops an entry in the state {@code FLUSH} when that entry returns. With its defaults, it
- * notices no closed connection by itself. Its public {@code flush} would replace the healthy connections too.
+ * The adapter through which {@link KnownPools} uses Agroal 2.8 to 3.0, the pool of Quarkus. It works by reflection.
+ *
+ * <p>By default, Agroal does not notice a closed connection, and its public {@code flush} would replace healthy ones
+ * too. An eviction therefore sets the connection's {@code ConnectionHandler} to the state {@code FLUSH}, so that Agroal
+ * discards it on return.
  */
 final class AgroalKind implements PoolKind {
     private static final String STATE = "io.agroal.pool.ConnectionHandler$State";
 
-    private static final ForeignType POOLS = named("io.agroal.pool.DataSource");
-    private static final ForeignMember CORE = field(POOLS, "connectionPool");
-    private static final ForeignType CORES = named("io.agroal.pool.ConnectionPool", "io.agroal.pool.Poolless");
-    private static final ForeignMember ALL_ENTRIES = field(CORES, "allConnections");
-    private static final ForeignMember FACTORY = field(CORES, "connectionFactory");
+    private static final ForeignType DATA_SOURCE_TYPE = named("io.agroal.pool.DataSource");
+    private static final ForeignMember POOL = field(DATA_SOURCE_TYPE, "connectionPool");
+    private static final ForeignType POOL_TYPE = named("io.agroal.pool.ConnectionPool", "io.agroal.pool.Poolless");
+    private static final ForeignMember ALL_HANDLERS = field(POOL_TYPE, "allConnections");
+    private static final ForeignMember FACTORY = field(POOL_TYPE, "connectionFactory");
 
-    private static final ForeignType FACTORIES = named("io.agroal.pool.ConnectionFactory");
-    private static final ForeignMember XA_SOURCE = field(FACTORIES, "xaDataSource");
-    private static final ForeignMember CONNECT = method(FACTORIES, "createConnection");
+    private static final ForeignType FACTORY_TYPE = named("io.agroal.pool.ConnectionFactory");
+    private static final ForeignMember XA_SOURCE = field(FACTORY_TYPE, "xaDataSource");
+    private static final ForeignMember CONNECT = method(FACTORY_TYPE, "createConnection");
 
-    private static final ForeignType HANDLES = named("io.agroal.pool.wrapper.ConnectionWrapper");
-    private static final ForeignMember ENTRY = method(HANDLES, "getHandler");
+    private static final ForeignType WRAPPER_TYPE = named("io.agroal.pool.wrapper.ConnectionWrapper");
+    private static final ForeignMember GET_HANDLER = method(WRAPPER_TYPE, "getHandler");
 
-    private static final ForeignType ENTRIES = named("io.agroal.pool.ConnectionHandler");
-    private static final ForeignMember CONNECTION = method(ENTRIES, "rawConnection");
-    private static final ForeignMember CHANGE_STATE = method(ENTRIES, "setState", STATE, STATE);
-    private static final ForeignMember LENT = field(named(STATE), "CHECKED_OUT");
+    private static final ForeignType HANDLER_TYPE = named("io.agroal.pool.ConnectionHandler");
+    private static final ForeignMember CONNECTION = method(HANDLER_TYPE, "rawConnection");
+    private static final ForeignMember CHANGE_STATE = method(HANDLER_TYPE, "setState", STATE, STATE);
+    private static final ForeignMember CHECKED_OUT = field(named(STATE), "CHECKED_OUT");
     private static final ForeignMember FLUSH = field(named(STATE), "FLUSH");
 
     @Override
-    public List<String> packages() {
+    public List<String> packagePrefixes() {
         return List.of("io.agroal.");
     }
 
     @Override
-    public ForeignType pools() {
-        return POOLS;
+    public ForeignType poolType() {
+        return DATA_SOURCE_TYPE;
     }
 
-    /** With XA, the close of the connection would leave its session open. */
+    /**
+     * Connects through the pool's factory. Returns empty for XA, where {@code close()} would leave the session open.
+     */
     @Override
     public Optional<Connection> connect(Object pool) throws SQLException, ReflectiveOperationException {
-        Object factory = FACTORY.of(CORE.of(pool));
+        Object factory = FACTORY.of(POOL.of(pool));
         XAConnection adapter = XA_SOURCE.of(factory) == null ? (XAConnection) CONNECT.of(factory) : null;
         return adapter == null ? Optional.empty() : Optional.of(adapter.getConnection());
     }
 
-    /** Only a lent entry is marked. A returned one would never leave the pool, and never be lent again. */
+    /** Marks the handler only while it is checked out. A marked idle one would stay in the pool unused forever. */
     @Override
-    public Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own)
+    public Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
             throws ReflectiveOperationException {
-        Object entry = HANDLES.isInstance(handle) ? ENTRY.of(handle) : entryOf(pool, own);
-        if (entry == null) {
+        Object handler = WRAPPER_TYPE.isInstance(handle) ? GET_HANDLER.of(handle) : findHandler(pool, physical);
+        if (handler == null) {
             return Optional.empty();
         }
-        CHANGE_STATE.call(entry, LENT.callFrom(entry.getClass()), FLUSH.callFrom(entry.getClass()));
+        CHANGE_STATE.call(handler, CHECKED_OUT.callFrom(handler.getClass()), FLUSH.callFrom(handler.getClass()));
         return Optional.of(Eviction.DONE);
     }
 
-    /** Agroal's handle does not unwrap to itself, so behind a wrapper the pool's list is the only way to the entry. */
-    private static @Nullable Object entryOf(@Nullable Object pool, Connection own) throws ReflectiveOperationException {
-        Iterable<?> entries = (Iterable<?>) ALL_ENTRIES.of(CORE.of(pool));
-        if (entries == null) {
+    /**
+     * Searches the pool for a connection's handler. A wrapped {@code ConnectionWrapper} cannot be reached by
+     * {@code unwrap}.
+     */
+    private static @Nullable Object findHandler(@Nullable Object pool, Connection physical)
+            throws ReflectiveOperationException {
+        Iterable<?> handlers = (Iterable<?>) ALL_HANDLERS.of(POOL.of(pool));
+        if (handlers == null) {
             return null;
         }
-        for (Object entry : entries) {
-            if (CONNECTION.of(entry) instanceof Connection raw && (raw == own || leadsTo(raw, own))) {
-                return entry;
+        for (Object handler : handlers) {
+            if (CONNECTION.of(handler) instanceof Connection raw && (raw == physical || wraps(raw, physical))) {
+                return handler;
             }
         }
         return null;
     }
 
-    /** XA and tracing drivers put a wrapper around the driver's connection. */
-    private static boolean leadsTo(Connection raw, Connection own) {
-        return !raw.getClass().isInstance(own)
-                && Handles.unwrap(raw, JdbcDrivers.typesBelow(raw)).orElse(null) == own;
+    /** Returns whether {@code raw} wraps the physical connection, as it does with XA and tracing drivers. */
+    private static boolean wraps(Connection raw, Connection physical) {
+        return !raw.getClass().isInstance(physical)
+                && JdbcConnections.unwrap(raw, JdbcDrivers.typesBelow(raw)).orElse(null) == physical;
     }
 }

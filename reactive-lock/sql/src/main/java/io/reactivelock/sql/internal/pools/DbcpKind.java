@@ -10,26 +10,28 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** DBCP2, and its copy in Tomcat, ask the driver at each return whether the connection is closed. */
+/**
+ * The adapter through which {@link KnownPools} uses Commons DBCP 2.13 to 2.14, and its repackaged copy in Tomcat. It
+ * opens unpooled connections by reflection, with the pool's own connection factory.
+ */
 final class DbcpKind implements PoolKind {
-    private static final String OF_COMMONS = "org.apache.commons.dbcp2.";
-    private static final String OF_TOMCAT = "org.apache.tomcat.dbcp.dbcp2.";
+    private static final String COMMONS = "org.apache.commons.dbcp2.";
+    private static final String TOMCAT = "org.apache.tomcat.dbcp.dbcp2.";
 
-    private static final ForeignType POOLS = named(OF_COMMONS + "BasicDataSource", OF_TOMCAT + "BasicDataSource");
-    private static final ForeignType ENTRIES =
-            named(OF_COMMONS + "PoolableConnection", OF_TOMCAT + "PoolableConnection");
-    private static final ForeignMember FACTORY = method(POOLS, "createConnectionFactory");
+    private static final ForeignType POOL_TYPE = named(COMMONS + "BasicDataSource", TOMCAT + "BasicDataSource");
+    private static final ForeignType POOLED_TYPE = named(COMMONS + "PoolableConnection", TOMCAT + "PoolableConnection");
+    private static final ForeignMember FACTORY = method(POOL_TYPE, "createConnectionFactory");
     private static final ForeignMember CONNECT =
-            method(named(OF_COMMONS + "ConnectionFactory", OF_TOMCAT + "ConnectionFactory"), "createConnection");
+            method(named(COMMONS + "ConnectionFactory", TOMCAT + "ConnectionFactory"), "createConnection");
 
     @Override
-    public List<String> packages() {
-        return List.of(OF_COMMONS, OF_TOMCAT);
+    public List<String> packagePrefixes() {
+        return List.of(COMMONS, TOMCAT);
     }
 
     @Override
-    public ForeignType pools() {
-        return POOLS;
+    public ForeignType poolType() {
+        return POOL_TYPE;
     }
 
     @Override
@@ -37,8 +39,9 @@ final class DbcpKind implements PoolKind {
         return Optional.ofNullable((Connection) CONNECT.of(FACTORY.of(pool)));
     }
 
+    /** Only recognises the handle. DBCP checks {@code isClosed()} on each return, so it needs no notification. */
     @Override
-    public Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own) {
-        return Handles.unwrap(handle, ENTRIES).map(entry -> handle::isClosed);
+    public Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical) {
+        return JdbcConnections.unwrap(handle, POOLED_TYPE).map(pooled -> handle::isClosed);
     }
 }

@@ -14,108 +14,115 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HikariCP drops a connection on which a statement fails with the SQLSTATE of a closed connection. Unlike
- * {@code evictConnection}, this also works behind a wrapper or a router.
+ * The adapter through which {@link KnownPools} uses HikariCP 5.1 to 7.1.
+ *
+ * <p>An eviction runs a statement on the closed connection, because HikariCP discards a connection that fails with a
+ * connection SQLSTATE. Unlike {@code evictConnection}, this also works behind a wrapper or a router.
  */
 final class HikariKind implements PoolKind {
     private static final String PACKAGE = "com.zaxxer.hikari.";
-    private static final ForeignType POOLS = named("com.zaxxer.hikari.HikariDataSource");
-    private static final List<Class<?>> VISIBLE = POOLS.visibleFrom(HikariKind.class);
+    private static final ForeignType POOL_TYPE = named("com.zaxxer.hikari.HikariDataSource");
+    private static final List<Class<?>> LOADABLE_TYPES = POOL_TYPE.visibleFrom(HikariKind.class);
 
     @Override
-    public List<String> packages() {
+    public List<String> packagePrefixes() {
         return List.of(PACKAGE);
     }
 
     @Override
-    public ForeignType pools() {
-        return POOLS;
+    public ForeignType poolType() {
+        return POOL_TYPE;
     }
 
     @Override
     public Optional<Connection> connect(Object pool) throws SQLException {
-        return Optional.of(Twin.of(pool).logIn());
+        return Optional.of(PoolAccess.of(pool).logIn());
     }
 
     @Override
-    public Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own) {
+    public Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical) {
         boolean isWrapped = !handle.getClass().getName().startsWith(PACKAGE);
         if (isWrapped && pool == null) {
             return Optional.empty();
         }
         // Hikari closes its handle when it drops the connection, but a wrapper need not pass that on.
-        return Optional.of(() -> Handles.failStatement(handle) && (isWrapped || handle.isClosed()));
+        return Optional.of(() -> JdbcConnections.failStatement(handle) && (isWrapped || handle.isClosed()));
     }
 
     @Override
-    public Optional<PoolTwin> twin(DataSource source) throws SQLException {
-        for (Class<?> type : VISIBLE) {
+    public Optional<UnpooledSource> unpooledSource(DataSource source) throws SQLException {
+        for (Class<?> type : LOADABLE_TYPES) {
             if (source.isWrapperFor(type)) {
-                return Optional.of(new RenewedTwin(source));
+                return Optional.of(new RefreshingSource(source));
             }
         }
         return Optional.empty();
     }
 
-    /** A subclass may begin a transaction on purpose, as for the {@code SET LOCAL} of a tenant. */
+    /** Excludes subclasses, which may begin a transaction on purpose, for example for a tenant's {@code SET LOCAL}. */
     @Override
     public boolean leavesSetUpOpen(DataSource source) {
-        return VISIBLE.contains(source.getClass()) && Twin.of(source).sendsWithoutAutoCommit();
+        return LOADABLE_TYPES.contains(source.getClass())
+                && PoolAccess.of(source).sendsWithoutAutoCommit();
     }
 
     @Override
     public boolean hasUncommittedSetUp(Object pool) {
-        return VISIBLE.stream().anyMatch(type -> type.isInstance(pool))
-                && Twin.of(pool).sendsWithoutCommit();
+        return LOADABLE_TYPES.stream().anyMatch(type -> type.isInstance(pool))
+                && PoolAccess.of(pool).sendsWithoutCommit();
     }
 
     /**
-     * Follows a source that replaces its pool to change the login, as Spring Cloud's refresh scope does. It stays with a
-     * pool while that is open or its login works, because another pool of a router could lead to other locks.
+     * Follows a data source that replaces its pool to change credentials, as Spring Cloud's refresh scope does. It
+     * switches only if connecting fails and the old pool is closed, because a router's other pool may lead to another
+     * database.
      */
-    private static final class RenewedTwin implements PoolTwin {
+    private static final class RefreshingSource implements UnpooledSource {
         private final DataSource source;
-        private volatile Twin twin;
+        private volatile PoolAccess delegate;
 
-        RenewedTwin(DataSource source) throws SQLException {
+        RefreshingSource(DataSource source) throws SQLException {
             this.source = source;
-            this.twin = Twin.of(source.unwrap(HikariDataSource.class));
+            this.delegate = PoolAccess.of(source.unwrap(HikariDataSource.class));
         }
 
         @Override
         public Connection connect() throws SQLException {
-            Twin known = twin;
+            PoolAccess known = delegate;
             try {
                 return known.connect();
-            } catch (SQLException refused) {
-                Twin present = known.pool().isClosed() ? Twin.of(source.unwrap(HikariDataSource.class)) : known;
-                if (present.equals(known)) {
-                    throw refused;
+            } catch (SQLException failure) {
+                PoolAccess latest =
+                        known.pool().isClosed() ? PoolAccess.of(source.unwrap(HikariDataSource.class)) : known;
+                if (latest.equals(known)) {
+                    throw failure;
                 }
-                twin = present;
-                return present.connect();
+                delegate = latest;
+                return latest.connect();
             }
         }
 
         @Override
         public Optional<String> url() {
-            return twin.url();
+            return delegate.url();
         }
 
         @Override
         public Optional<DataSource> poolWithSameTables() {
-            return twin.poolWithSameTables();
+            return delegate.poolWithSameTables();
         }
     }
 
-    /** A class of its own, so that the JVM loads it only with HikariCP. */
-    private record Twin(HikariDataSource pool) implements PoolTwin {
+    /**
+     * Reads a pool's settings, and connects with them. As a separate class, it is loaded only if HikariCP is present.
+     */
+    private record PoolAccess(HikariDataSource pool) implements UnpooledSource {
 
         /** With this system property, Hikari calls {@code getPassword()} in place of {@code getCredentials()}. */
-        private static final String ASKS_FOR_PASSWORD = PACKAGE + "legacy.supportUserPassDataSourceOverride";
+        private static final String LEGACY_CREDENTIALS = PACKAGE + "legacy.supportUserPassDataSourceOverride";
 
-        static Twin of(Object pool) {
-            return new Twin((HikariDataSource) pool);
+        static PoolAccess of(Object pool) {
+            return new PoolAccess((HikariDataSource) pool);
         }
 
         @Override
@@ -151,12 +158,13 @@ final class HikariKind implements PoolKind {
             return Optional.ofNullable(pool.getJdbcUrl());
         }
 
-        /** A subclass or a wrapper can direct each borrower to another schema, such as that of a tenant. */
+        /** Returns empty for a subclass, which may direct each borrower to the schema of its tenant. */
         @Override
         public Optional<DataSource> poolWithSameTables() {
             return pool.getClass() == HikariDataSource.class ? Optional.of(pool) : Optional.empty();
         }
 
+        /** Returns whether the pool runs statements of its own while auto-commit is off. */
         boolean sendsWithoutAutoCommit() {
             return !pool.isAutoCommit()
                     && (pool.getSchema() != null
@@ -164,21 +172,25 @@ final class HikariKind implements PoolKind {
                             || pool.getConnectionTestQuery() != null);
         }
 
-        /** HikariCP's option for isolation covers its init SQL and its test query, but not its schema. */
+        /**
+         * Returns whether such a statement stays uncommitted. {@code isolateInternalQueries} does not cover
+         * {@code schema}.
+         */
         boolean sendsWithoutCommit() {
             return sendsWithoutAutoCommit() && (pool.getSchema() != null || !pool.isIsolateInternalQueries());
         }
 
+        /** Opens a physical connection with the credentials that the pool would use now. */
         Connection logIn() throws SQLException {
             DataSource driver = driver();
             if (hasCredentialsProvider()) {
                 var provided = pool.getCredentialsProvider().getCredentials();
                 return logIn(driver, provided.getUsername(), provided.getPassword());
             }
-            if (!Boolean.getBoolean(ASKS_FOR_PASSWORD)) {
+            if (!Boolean.getBoolean(LEGACY_CREDENTIALS)) {
                 try {
-                    var own = pool.getCredentials();
-                    return logIn(driver, own.getUsername(), own.getPassword());
+                    var credentials = pool.getCredentials();
+                    return logIn(driver, credentials.getUsername(), credentials.getPassword());
                 } catch (NoSuchMethodError beforeHikari6) {
                     return logIn(driver, pool.getUsername(), pool.getPassword());
                 }
@@ -191,7 +203,9 @@ final class HikariKind implements PoolKind {
             return user == null ? driver.getConnection() : driver.getConnection(user, password);
         }
 
-        /** Hikari creates the driver's {@code DataSource} at its first use. */
+        /**
+         * Returns the driver's {@code DataSource}. HikariCP creates it lazily, so this starts the pool if necessary.
+         */
         private DataSource driver() throws SQLException {
             if (pool.getHikariPoolMXBean() == null) {
                 pool.getConnection().close();

@@ -1,123 +1,90 @@
 package io.reactivelock.sql.internal.pools;
 
+import io.reactivelock.shared.internal.ForeignType;
 import io.reactivelock.shared.internal.HiddenPart;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import java.sql.Connection;
-import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.sql.Wrapper;
+import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Access to the driver below a JDBC pool, and the one way to remove a connection from its pool. All methods block.
+ * Unwraps and evicts pooled JDBC connections, for the guard and the JDBC lock backend. All methods block. A
+ * <em>handle</em> is the connection that a pool returns; the <em>physical</em> connection is the driver's, below it.
  *
- * <p>JDBC's {@code abort} does not suffice: most pools pass it on and lend the dead connection again, and a driver with
- * failover replaces the aborted session. A connection therefore ends for good, and its {@link PoolKind} tells the pool.
- * Any other pool sees an abort, a failed statement and the closed driver, and a warning names it. (G10)
+ * <p>{@link Connection#abort} alone does not evict: most pools forward it and hand out the dead connection again, and a
+ * driver with failover reconnects. {@link #evict} therefore closes the physical connection permanently, and notifies
+ * the pool through its {@link PoolKind}. An unknown pool is shown an abort and a failed statement instead. (G10)
  */
 public final class JdbcConnections {
     private static final Logger LOG = Loggers.getLogger(JdbcConnections.class);
 
-    /** The limit for each reply while a pool's transaction is committed, as HikariCP's default for its own test. */
-    private static final int SET_UP_MILLIS = 5000;
-
-    /** A server may have only the protocol of PostgreSQL, and its borrowers must still get their connections. */
-    private static final String UNKNOWN_FUNCTION = "42883";
-
-    private static final String OWN_TRANSACTION =
-            "Set isolateInternalQueries, and name the schema with currentSchema in the URL";
-
     private JdbcConnections() {}
 
+    static Optional<Object> unwrap(Wrapper wrapper, ForeignType type) {
+        return unwrap(wrapper, type.visibleFrom(wrapper.getClass()));
+    }
+
     /**
-     * Commits the transaction in which a pool has set up or tested a connection to PostgreSQL, as the first commit of any
-     * borrower would. A rollback would undo the schema and the settings of the session for all later borrowers, and a
-     * holder cannot advance inside that transaction. A transaction that has written stays open. (E5)
+     * Unwraps to the first of {@code types} that is available. It skips {@code isWrapperFor}, because older versions of
+     * Tomcat's pool return false for their own {@code PooledConnection}.
+     */
+    static Optional<Object> unwrap(Wrapper wrapper, List<Class<?>> types) {
+        for (Class<?> type : types) {
+            try {
+                Object inner = wrapper.unwrap(type);
+                if (type.isInstance(inner)) {
+                    return Optional.of(inner);
+                }
+            } catch (SQLException | RuntimeException absent) {
+                LOG.trace("A wrapper has no {}", type.getName());
+            }
+        }
+        return Optional.empty();
+    }
+
+    /**
+     * Returns the driver's connection, which is the same object for each borrower. The known drivers' types are tried
+     * first, because some pools return their own handle for {@code unwrap(Connection.class)}.
+     */
+    public static Connection unwrapPhysical(Connection handle) throws SQLException {
+        Optional<Object> known = unwrap(handle, JdbcDrivers.typesBelow(handle));
+        return known.isPresent() ? (Connection) known.get() : handle.unwrap(Connection.class);
+    }
+
+    /**
+     * Executes a statement on a closed connection, so that the pool sees the error, and returns whether it failed.
+     * Creating the statement is not enough for MariaDB Connector/J 3.5.
+     */
+    static boolean failStatement(Connection handle) {
+        try (Statement statement = handle.createStatement()) {
+            statement.execute("SELECT 1");
+            return false;
+        } catch (SQLException | RuntimeException expected) {
+            return true;
+        }
+    }
+
+    /**
+     * Closes the physical connection, even during a statement, and makes its pool discard it. The borrower must still
+     * close the handle. This method never throws.
      *
-     * @param lent a connection that the source has just lent, which a failure closes
-     * @return that connection
+     * @param physical the result of {@link #unwrapPhysical} at checkout, because a closed connection no longer unwraps
+     * @return false if the pool may hand out the connection again, which is also logged once
      */
-    public static Connection finishSetUp(DataSource source, Connection lent) throws SQLException {
-        if (!KnownPools.leaveSetUpOpen(source)) {
-            return lent;
-        }
+    public static boolean evict(DataSource source, Connection handle, Connection physical) {
         try {
-            if (JdbcDrivers.isInPostgresTransaction(ofDriver(lent))) {
-                commitUnlessWritten(lent);
-            }
-            return lent;
-        } catch (SQLException | RuntimeException e) {
-            try (lent) {
-                throw e;
-            }
-        }
-    }
-
-    private static void commitUnlessWritten(Connection lent) throws SQLException {
-        int ownLimit = lent.getNetworkTimeout();
-        lent.setNetworkTimeout(Runnable::run, SET_UP_MILLIS);
-        try {
-            if (hasWritten(lent)) {
-                HiddenPart.logOnce(
-                        "The pool's init SQL has written without a commit, so a rollback undoes that write and"
-                                + " the pool's session settings. " + OWN_TRANSACTION);
-            } else {
-                lent.commit();
-            }
-        } catch (SQLException e) {
-            if (!UNKNOWN_FUNCTION.equals(e.getSQLState())) {
-                throw e;
-            }
-            HiddenPart.logOnce("This server cannot show whether the pool's own statements have written, so they are"
-                    + " rolled back. " + OWN_TRANSACTION);
-            lent.rollback();
-        }
-        lent.setNetworkTimeout(Runnable::run, ownLimit);
-    }
-
-    private static boolean hasWritten(Connection lent) throws SQLException {
-        try (Statement question = lent.createStatement();
-                ResultSet answer = question.executeQuery("SELECT pg_catalog.txid_current_if_assigned() IS NOT NULL")) {
-            return !answer.next() || answer.getBoolean(1);
-        }
-    }
-
-    /**
-     * Warns of a pool for PostgreSQL whose statements {@link #finishSetUp} must leave uncommitted, because a wrapper or a
-     * subclass may have added statements of its own to that transaction.
-     */
-    public static void warnOfOpenSetUp(DataSource source) {
-        if (KnownPools.hideOpenSetUp(source)) {
-            HiddenPart.logOnce("The pool behind " + source.getClass().getName() + " leaves its own statements"
-                    + " uncommitted, so a rollback can undo its settings, and locked work can be refused. "
-                    + OWN_TRANSACTION);
-        }
-    }
-
-    /** Returns the driver's connection, which stays the same for each borrower. */
-    public static Connection ofDriver(Connection handle) throws SQLException {
-        return Handles.ofDriver(handle);
-    }
-
-    /**
-     * Ends a connection for good, even during a statement, so that its pool never lends it again. The borrower must still
-     * close the handle. This method never fails.
-     *
-     * @param source the origin of the connection
-     * @param own the result of {@link #ofDriver} at the loan, because a connection that has ended no longer unwraps
-     * @return false if the pool may lend the connection again, of which the log warns once
-     */
-    public static boolean evict(DataSource source, Connection handle, Connection own) {
-        try {
-            if (end(source, handle, own)) {
+            if (tryEvict(source, handle, physical)) {
                 return true;
             }
         } catch (SQLException | RuntimeException e) {
             LOG.debug("Could not evict a connection", e);
-            quietly(() -> own.abort(Runnable::run));
+            quietly(() -> physical.abort(Runnable::run));
         }
         HiddenPart.logOnce("A connection of " + source.getClass().getName() + " had to be closed, and this library"
                 + " cannot tell whether that pool has dropped it. Let the pool validate each connection before it lends"
@@ -125,29 +92,29 @@ public final class JdbcConnections {
         return false;
     }
 
-    private static boolean end(DataSource source, Connection handle, Connection own) throws SQLException {
+    private static boolean tryEvict(DataSource source, Connection handle, Connection physical) throws SQLException {
         // A handle is also closed if only its session has ended, and its pool may not know that yet.
         boolean wasClosed = handle.isClosed();
-        if (wasClosed && (own == handle || !own.isClosed())) {
+        if (wasClosed && (physical == handle || !physical.isClosed())) {
             return true; // the session behind a returned handle belongs to another borrower
         }
-        Optional<PoolKind.Eviction> known = KnownPools.evict(source, handle, own);
-        if (known.isEmpty() && wasClosed && KnownPools.behind(source).isPresent()) {
+        Optional<PoolKind.Eviction> known = KnownPools.beginEviction(source, handle, physical);
+        if (known.isEmpty() && wasClosed && KnownPools.find(source).isPresent()) {
             return true; // a known pool has dropped the connection already
         }
-        JdbcDrivers.reportAsBroken(own);
-        // Agroal never takes an aborted handle back, so only an unknown pool gets this sign.
-        quietly(() -> (known.isPresent() ? own : handle).abort(Runnable::run));
-        quietly(() -> JdbcDrivers.closeForGood(own));
-        return known.isPresent() ? known.get().finish() : finishUnknown(handle, own);
+        JdbcDrivers.reportAsBroken(physical);
+        // Agroal 2.8 never takes an aborted handle back, so abort the handle only if the pool is unknown.
+        quietly(() -> (known.isPresent() ? physical : handle).abort(Runnable::run));
+        quietly(() -> JdbcDrivers.closeForGood(physical));
+        return known.isPresent() ? known.get().finish() : finishUnknown(handle, physical);
     }
 
-    /** A driver that lends its own connections knows of their end. */
-    private static boolean finishUnknown(Connection handle, Connection own) throws SQLException {
-        if (own == handle) {
+    /** Finishes an eviction without a {@link PoolKind}. Success is certain only if the handle is the driver's own. */
+    private static boolean finishUnknown(Connection handle, Connection physical) throws SQLException {
+        if (physical == handle) {
             return handle.isClosed();
         }
-        Handles.failStatement(handle);
+        failStatement(handle);
         return false;
     }
 

@@ -6,12 +6,28 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 
-/** The list of the kinds of pools, and the one place that asks which of them is behind a data source. */
-final class KnownPools {
+/**
+ * Identifies the pool behind a {@link DataSource}, and runs the pool-specific operations that JDBC has no API for. The
+ * guard, the JDBC lock backend and the Spring integration call it from any thread. A method that unwraps the data
+ * source or uses a connection may block.
+ */
+public final class KnownPools {
     private static final List<PoolKind> ALL =
             List.of(new HikariKind(), new DbcpKind(), new TomcatKind(), new AgroalKind());
+
+    /**
+     * The class name prefixes of other data sources with one address: drivers, and pools without a {@link PoolKind}.
+     */
+    private static final List<String> OTHER_PREFIXES = List.of(
+            "com.alibaba.druid.pool.DruidDataSource",
+            "com.mchange.",
+            "org.postgresql.",
+            "org.mariadb.",
+            "com.mysql.",
+            "org.springframework.jdbc.datasource.AbstractDriverBasedDataSource");
 
     private static final String ADVICE = "Use a supported version of the pool, and on the module path open its packages"
             + " to io.reactivelock.sql.";
@@ -23,46 +39,63 @@ final class KnownPools {
     private KnownPools() {}
 
     /** A pool, and its kind. */
-    record Found(PoolKind kind, Object pool) {
+    record Found(PoolKind kind, Object pool) {}
 
-        /** Logs in outside the pool, unless its version or its settings prevent that. */
-        Optional<Connection> connect() throws SQLException {
-            try {
-                return kind.connect(pool);
-            } catch (InvocationTargetException e) {
-                throw e.getCause() instanceof SQLException ofDriver
-                        ? ofDriver
-                        : new SQLException(
-                                "could not log in beside " + pool.getClass().getName(), "08001", e);
-            } catch (ReflectiveOperationException | ClassCastException | LinkageError otherVersion) {
-                LOGIN.warnOnce(pool);
-                return Optional.empty();
-            }
+    /**
+     * Opens a connection with the pool's credentials but outside it, which works even if the pool is exhausted.
+     *
+     * @return empty if the pool is unknown, or if its version or settings do not allow this
+     */
+    public static Optional<Connection> connectOutside(DataSource source) throws SQLException {
+        // The pool is looked up each time, because a data source may replace it to change the password.
+        Found found = find(source).orElse(null);
+        if (found == null) {
+            return Optional.empty();
+        }
+        try {
+            return found.kind().connect(found.pool());
+        } catch (InvocationTargetException e) {
+            throw e.getCause() instanceof SQLException driverError
+                    ? driverError
+                    : new SQLException(
+                            "could not log in beside " + found.pool().getClass().getName(), "08001", e);
+        } catch (ReflectiveOperationException | ClassCastException | LinkageError otherVersion) {
+            LOGIN.warnOnce(found.pool());
+            return Optional.empty();
         }
     }
 
-    /** Finds the pool behind a source. This method may block, because a wrapper may. */
-    static Optional<Found> behind(DataSource source) {
+    /** Finds a supported pool, which is the data source itself or is wrapped by it. */
+    static Optional<Found> find(DataSource source) {
         return ALL.stream()
                 .flatMap(kind -> pool(kind, source).map(pool -> new Found(kind, pool)).stream())
                 .findFirst();
     }
 
     private static Optional<Object> pool(PoolKind kind, DataSource source) {
-        return kind.pools().isInstance(source) ? Optional.of(source) : Handles.unwrap(source, kind.pools());
+        return kind.poolType().isInstance(source)
+                ? Optional.of(source)
+                : JdbcConnections.unwrap(source, kind.poolType());
     }
 
-    /** Tells whether a class belongs to a known pool. */
-    static boolean own(Class<?> type) {
-        return ALL.stream().flatMap(kind -> kind.packages().stream()).anyMatch(type.getName()::startsWith);
+    /** Returns whether all connections of a data source are known to lead to one address. Any other may be a router. */
+    public static boolean hasSingleAddress(DataSource source) {
+        for (Class<?> type = source.getClass(); type != null; type = type.getSuperclass()) {
+            Stream<String> poolPrefixes = ALL.stream().flatMap(kind -> kind.packagePrefixes().stream());
+            if (Stream.concat(poolPrefixes, OTHER_PREFIXES.stream()).anyMatch(type.getName()::startsWith)) {
+                return true;
+            }
+        }
+        return false;
     }
 
-    /** Begins the eviction from the pool that has lent a connection, if that pool is known. */
-    static Optional<PoolKind.Eviction> evict(DataSource source, Connection handle, Connection own) throws SQLException {
+    /** Begins to evict a connection from its pool. Returns empty if no supported pool recognises the connection. */
+    static Optional<PoolKind.Eviction> beginEviction(DataSource source, Connection handle, Connection physical)
+            throws SQLException {
         for (PoolKind kind : ALL) {
             Object pool = pool(kind, source).orElse(null);
             try {
-                Optional<PoolKind.Eviction> begun = kind.evict(pool, handle, own);
+                Optional<PoolKind.Eviction> begun = kind.beginEviction(pool, handle, physical);
                 if (begun.isPresent()) {
                     return begun;
                 }
@@ -74,7 +107,8 @@ final class KnownPools {
         return Optional.empty();
     }
 
-    static boolean leaveSetUpOpen(DataSource source) {
+    /** Returns whether the data source is itself a pool that may hand out connections inside its set-up transaction. */
+    static boolean leavesSetUpOpen(DataSource source) {
         for (PoolKind kind : ALL) {
             if (kind.leavesSetUpOpen(source)) {
                 return true;
@@ -83,21 +117,42 @@ final class KnownPools {
         return false;
     }
 
-    /** Tells whether a wrapper or a subclass hides a pool that leaves its own statements uncommitted. */
-    static boolean hideOpenSetUp(DataSource source) {
-        return !leaveSetUpOpen(source)
-                && behind(source)
+    /** Returns whether the data source wraps or subclasses a pool that leaves its set-up statements uncommitted. */
+    static boolean wrapsOpenSetUp(DataSource source) {
+        return !leavesSetUpOpen(source)
+                && find(source)
                         .filter(found -> found.kind().hasUncommittedSetUp(found.pool()))
                         .isPresent();
     }
 
-    static Optional<PoolTwin> twin(DataSource source) throws SQLException {
+    /** Returns a source of connections that are configured like the pool's, if the pool supports that. */
+    public static Optional<UnpooledSource> unpooledSource(DataSource source) throws SQLException {
         for (PoolKind kind : ALL) {
-            Optional<PoolTwin> twin = kind.twin(source);
-            if (twin.isPresent()) {
-                return twin;
+            Optional<UnpooledSource> unpooledSource = kind.unpooledSource(source);
+            if (unpooledSource.isPresent()) {
+                return unpooledSource;
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Prepares a dummy statement in auto-commit mode, so that a later {@code prepareStatement} begins no transaction.
+     *
+     * <p>DBCP 2.14 with {@code poolPreparedStatements} keys its cache by catalog and schema, and pgjdbc 42.7 runs a
+     * query for a session's first such lookup. A wrapper can hide the pool, so this applies to every pool. Nothing is
+     * sent unless the pool makes that lookup.
+     *
+     * @param handle a PostgreSQL connection with auto-commit off and no open transaction
+     */
+    public static void primeStatementCache(Connection handle) throws SQLException {
+        handle.setAutoCommit(true);
+        try {
+            handle.prepareStatement("SELECT 1").close();
+        } finally {
+            if (!handle.isClosed()) {
+                handle.setAutoCommit(false);
+            }
+        }
     }
 }

@@ -9,64 +9,68 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All that this library knows about one JDBC pool. {@link KnownPools} lists the kinds, and no other class tests for a
- * pool. An implementation must load without its pool on the class path. All methods may block.
+ * An adapter for one JDBC pool library: it evicts connections, and opens connections outside the pool. Only
+ * {@link KnownPools} calls it. An implementation is stateless, and must load without its library on the class path. Its
+ * methods may block.
  *
- * <p>A method throws a {@link ReflectiveOperationException} if this version of the pool lacks a member. The caller then
- * warns once.
+ * <p>A method throws {@link ReflectiveOperationException} if the installed version of the pool lacks an internal
+ * member. The caller then warns once.
  */
 interface PoolKind {
 
-    /** Returns the prefixes of the names of this pool's data sources. Each of them leads to one address. */
-    List<String> packages();
+    /** Returns the class name prefixes of this library's data sources, each of which connects to a single address. */
+    List<String> packagePrefixes();
 
-    /** Returns the type of the pool object that the other methods get. It is found behind wrappers too. */
-    ForeignType pools();
+    /** Returns the type to which a data source is unwrapped to get the {@code pool} argument of the other methods. */
+    ForeignType poolType();
 
     /**
-     * Logs in as the pool does, but outside it. The close of that connection must end its session.
+     * Opens a connection with the pool's credentials, but outside the pool. Closing it must end its database session.
      *
-     * @return nothing if the pool's settings allow no such connection
+     * @return empty if the pool's settings allow no such connection
      */
     Optional<Connection> connect(Object pool) throws SQLException, ReflectiveOperationException;
 
     /**
-     * Begins an eviction. The caller then ends the driver's connection, and finishes the eviction.
+     * Begins an eviction. The caller then closes the physical connection, and calls {@link Eviction#finish}.
      *
      * @param pool the pool of this kind behind the data source, or null if there is none or a wrapper hides it
-     * @param handle the connection as the borrower has it, which may be a wrapper around the pool's own handle
-     * @param own the driver's connection below the handle, which may have ended already
-     * @return nothing if no pool of this kind has lent the connection
+     * @param handle the borrower's connection, which may be a wrapper around the pool's own handle
+     * @param physical the driver's connection below the handle, which may already be closed
+     * @return empty if the connection does not come from a pool of this kind
      */
-    Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own)
+    Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
             throws SQLException, ReflectiveOperationException;
 
-    /** Returns a twin of the pool behind a source, if this kind can repeat all settings of its connections. */
-    default Optional<PoolTwin> twin(DataSource source) throws SQLException {
+    /** Returns a source of unpooled connections, if this adapter can reproduce the pool's connection settings. */
+    default Optional<UnpooledSource> unpooledSource(DataSource source) throws SQLException {
         return Optional.empty();
     }
 
     /**
-     * Tells whether a source is itself a pool of this kind that leaves its own statements uncommitted on the connections
-     * that it lends. This method does not block.
+     * Returns whether {@code source} is exactly this library's pool, and may hand out a connection inside the
+     * transaction of its init SQL or test query. {@link PoolSetUp} then commits that transaction. This method does not
+     * block.
      */
     default boolean leavesSetUpOpen(DataSource source) {
         return false;
     }
 
-    /** Tells whether the settings of a pool of this kind can leave one of its own statements uncommitted. */
+    /** Returns whether the pool's settings leave a set-up statement uncommitted. This decides only about a warning. */
     default boolean hasUncommittedSetUp(Object pool) {
         return false;
     }
 
-    /** The step after the end of the driver's connection. */
+    /** The part of an eviction that runs after the physical connection is closed. */
     @FunctionalInterface
     interface Eviction {
 
-        /** The step for a pool that has been told already. */
+        /** For a pool that has already been notified. */
         Eviction DONE = () -> true;
 
-        /** Tells whether the pool is sure to drop the connection, at the latest at its return. */
+        /**
+         * Notifies the pool, and returns whether it will certainly discard the connection once the handle is closed.
+         */
         boolean finish() throws SQLException;
     }
 }

@@ -12,63 +12,70 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Tomcat's pool drops an entry that is marked as discarded when that entry returns. */
+/**
+ * The adapter through which {@link KnownPools} uses the Tomcat JDBC pool 10.1 to 11.0. It works by reflection. An
+ * eviction calls {@code PooledConnection.setDiscarded(true)}, so that the pool drops the connection on return.
+ */
 final class TomcatKind implements PoolKind {
     private static final String PACKAGE = "org.apache.tomcat.jdbc.pool.";
 
-    private static final ForeignType POOLS = named(PACKAGE + "DataSourceProxy");
-    private static final ForeignMember SETTINGS = method(POOLS, "getPoolProperties");
-    private static final ForeignMember OWNER = method(POOLS, "getPool");
+    private static final ForeignType POOL_TYPE = named(PACKAGE + "DataSourceProxy");
+    private static final ForeignMember SETTINGS = method(POOL_TYPE, "getPoolProperties");
+    private static final ForeignMember GET_POOL = method(POOL_TYPE, "getPool");
 
-    private static final ForeignType ENTRIES = named(PACKAGE + "PooledConnection");
-    private static final ForeignMember NEW_ENTRY =
-            constructor(ENTRIES, PACKAGE + "PoolConfiguration", PACKAGE + "ConnectionPool");
-    private static final ForeignMember CONNECT = method(ENTRIES, "connect");
-    private static final ForeignMember CONNECTION = method(ENTRIES, "getConnection");
-    private static final ForeignMember DISCARD = method(ENTRIES, "setDiscarded", "boolean");
+    private static final ForeignType POOLED_TYPE = named(PACKAGE + "PooledConnection");
+    private static final ForeignMember NEW_POOLED =
+            constructor(POOLED_TYPE, PACKAGE + "PoolConfiguration", PACKAGE + "ConnectionPool");
+    private static final ForeignMember CONNECT = method(POOLED_TYPE, "connect");
+    private static final ForeignMember CONNECTION = method(POOLED_TYPE, "getConnection");
+    private static final ForeignMember DISCARD = method(POOLED_TYPE, "setDiscarded", "boolean");
 
-    private static final ForeignType INTERCEPTORS = named(PACKAGE + "JdbcInterceptor");
-    private static final ForeignMember NEXT = method(INTERCEPTORS, "getNext");
-    private static final ForeignType LAST_INTERCEPTORS = named(PACKAGE + "ProxyConnection");
-    private static final ForeignMember ENTRY = method(LAST_INTERCEPTORS, "getConnection");
+    private static final ForeignType INTERCEPTOR_TYPE = named(PACKAGE + "JdbcInterceptor");
+    private static final ForeignMember NEXT = method(INTERCEPTOR_TYPE, "getNext");
+    private static final ForeignType LAST_INTERCEPTOR_TYPE = named(PACKAGE + "ProxyConnection");
+    private static final ForeignMember GET_POOLED = method(LAST_INTERCEPTOR_TYPE, "getConnection");
 
     @Override
-    public List<String> packages() {
+    public List<String> packagePrefixes() {
         return List.of(PACKAGE);
     }
 
     @Override
-    public ForeignType pools() {
-        return POOLS;
+    public ForeignType poolType() {
+        return POOL_TYPE;
     }
 
+    /** Connects through a new {@code PooledConnection} that is never added to the pool. */
     @Override
     public Optional<Connection> connect(Object pool) throws ReflectiveOperationException {
-        Object entry = NEW_ENTRY.callFrom(pool.getClass(), SETTINGS.of(pool), OWNER.of(pool));
-        CONNECT.of(entry);
-        return Optional.ofNullable((Connection) CONNECTION.of(entry));
+        Object pooled = NEW_POOLED.callFrom(pool.getClass(), SETTINGS.of(pool), GET_POOL.of(pool));
+        CONNECT.of(pooled);
+        return Optional.ofNullable((Connection) CONNECTION.of(pooled));
     }
 
     @Override
-    public Optional<Eviction> evict(@Nullable Object pool, Connection handle, Connection own)
+    public Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
             throws ReflectiveOperationException {
-        Object entry = entryOf(handle);
-        if (entry == null) {
+        Object pooled = findPooled(handle);
+        if (pooled == null) {
             return Optional.empty();
         }
-        DISCARD.call(entry, true);
+        DISCARD.call(pooled, true);
         return Optional.of(Eviction.DONE);
     }
 
-    /** The pool's handle is a proxy with a chain of interceptors. Only older versions also unwrap to the entry. */
-    private static @Nullable Object entryOf(Connection handle) throws ReflectiveOperationException {
-        Object link = Proxy.isProxyClass(handle.getClass()) ? Proxy.getInvocationHandler(handle) : handle;
-        if (!INTERCEPTORS.isInstance(link)) {
-            return Handles.unwrap(handle, ENTRIES).orElse(null);
+    /**
+     * Returns the {@code PooledConnection} at the end of the handle's interceptor chain, or null. For a wrapped handle
+     * it tries {@code unwrap}, which only older versions of the pool support.
+     */
+    private static @Nullable Object findPooled(Connection handle) throws ReflectiveOperationException {
+        Object interceptor = Proxy.isProxyClass(handle.getClass()) ? Proxy.getInvocationHandler(handle) : handle;
+        if (!INTERCEPTOR_TYPE.isInstance(interceptor)) {
+            return JdbcConnections.unwrap(handle, POOLED_TYPE).orElse(null);
         }
-        while (link != null && !LAST_INTERCEPTORS.isInstance(link)) {
-            link = NEXT.of(link);
+        while (interceptor != null && !LAST_INTERCEPTOR_TYPE.isInstance(interceptor)) {
+            interceptor = NEXT.of(interceptor);
         }
-        return ENTRY.of(link);
+        return GET_POOLED.of(interceptor);
     }
 }

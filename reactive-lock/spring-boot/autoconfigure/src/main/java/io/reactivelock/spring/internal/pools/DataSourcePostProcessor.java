@@ -4,7 +4,7 @@ import io.reactivelock.blocking.internal.PoolKeys;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
-import io.reactivelock.sql.internal.pools.PlainSources;
+import io.reactivelock.sql.internal.pools.KnownPools;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Collections;
@@ -127,9 +127,10 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
         DataSource source = behind(given);
         boolean defers = spring.defers(source.getClass());
         boolean isDynamic = DynamicRouter.is(source);
-        Optional<DataSource> inside = defers || isDynamic || spring.hasTargets(source) || PlainSources.includes(source)
-                ? Optional.empty()
-                : spring.deferringInside(source).or(() -> deferringDependency(name));
+        Optional<DataSource> inside =
+                defers || isDynamic || spring.hasTargets(source) || KnownPools.hasSingleAddress(source)
+                        ? Optional.empty()
+                        : spring.deferringInside(source).or(() -> deferringDependency(name));
         if (defers || inside.isPresent()) {
             fenceTargets(inside.orElse(source), name, role, with(above, source));
             return source;

@@ -11,7 +11,8 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
-import io.reactivelock.sql.internal.pools.PlainSources;
+import io.reactivelock.sql.internal.pools.KnownPools;
+import io.reactivelock.sql.internal.pools.PoolSetUp;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
@@ -54,7 +55,7 @@ final class JdbcPoolFence extends PoolFence {
             FencedPools pools,
             SpringDataSources spring,
             Supplier<FencingGuardOptions> options) {
-        super(name, PlainSources.includes(source));
+        super(name, KnownPools.hasSingleAddress(source));
         this.source = source;
         this.pools = pools;
         this.spring = spring;
@@ -224,7 +225,8 @@ final class JdbcPoolFence extends PoolFence {
             return access();
         }
         // Only a fenced pool surely has a driver that can unwrap, and only its sessions are remembered for long.
-        Connection session = access().state() == PoolState.FENCED ? JdbcConnections.ofDriver(connection) : connection;
+        Connection session =
+                access().state() == PoolState.FENCED ? JdbcConnections.unwrapPhysical(connection) : connection;
         GuardAccess known = recall(session);
         return known != null ? known : learn(session, query(connection, isHolder, false));
     }
@@ -269,7 +271,7 @@ final class JdbcPoolFence extends PoolFence {
 
     /** A rejected question fails a holder. Any other borrower gets its connection as it would without this library. */
     private GuardAccess query(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
-        JdbcConnections.finishSetUp(source, connection);
+        PoolSetUp.commit(source, connection);
         JdbcQuestions questions = questions();
         try {
             return questions.access(connection, isShared);

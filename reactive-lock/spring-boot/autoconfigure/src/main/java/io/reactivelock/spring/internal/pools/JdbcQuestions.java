@@ -43,7 +43,7 @@ record JdbcQuestions(Duration limit) {
             return false;
         }
         try {
-            return JdbcDrivers.isInPostgresTransaction(JdbcConnections.ofDriver(connection));
+            return JdbcDrivers.isInPostgresTransaction(JdbcConnections.unwrapPhysical(connection));
         } catch (SQLException | UnsupportedOperationException cannotUnwrap) {
             if ("PostgreSQL".equals(connection.getMetaData().getDatabaseProductName())) {
                 TRANSACTION.warnOnce(connection);

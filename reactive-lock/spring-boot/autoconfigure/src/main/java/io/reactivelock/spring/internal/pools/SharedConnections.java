@@ -79,7 +79,7 @@ final class SharedConnections {
             return false;
         }
         try (Connection second = borrow.run()) {
-            if (JdbcConnections.ofDriver(second) == JdbcConnections.ofDriver(connection)) {
+            if (JdbcConnections.unwrapPhysical(second) == JdbcConnections.unwrapPhysical(connection)) {
                 return true;
             }
             withoutAutoCommit.add(address);

@@ -5,13 +5,12 @@ import java.sql.SQLException;
 import java.util.Optional;
 import javax.sql.DataSource;
 
-/** Opens connections outside a pool that find the same tables as those inside it. */
-public interface PoolTwin {
-
-    /** Returns a twin of the pool behind a source, if the kind of that pool offers one. This method may block. */
-    static Optional<PoolTwin> of(DataSource source) throws SQLException {
-        return KnownPools.twin(source);
-    }
+/**
+ * Opens connections outside a pool, with that pool's credentials, catalog, schema and init SQL, so that they see the
+ * same tables. The JDBC lock backend uses them, because threads that wait for a lock can exhaust the pool. Get an
+ * instance from {@link KnownPools#unpooledSource}. Thread-safe.
+ */
+public interface UnpooledSource {
 
     /** Returns a new connection in auto-commit, with the pool's current credentials. This method blocks. */
     Connection connect() throws SQLException;
@@ -19,6 +18,6 @@ public interface PoolTwin {
     /** Returns the JDBC URL, if it is known without a connection. */
     Optional<String> url();
 
-    /** Returns the pool if each of its borrowers is known to see the same tables. */
+    /** Returns the pool, unless it may direct different borrowers to different schemas. */
     Optional<DataSource> poolWithSameTables();
 }

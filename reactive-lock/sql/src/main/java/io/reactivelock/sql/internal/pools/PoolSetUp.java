@@ -1,0 +1,96 @@
+package io.reactivelock.sql.internal.pools;
+
+import io.reactivelock.shared.internal.HiddenPart;
+import io.reactivelock.sql.internal.drivers.JdbcDrivers;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import javax.sql.DataSource;
+
+/**
+ * Ends the transaction that a pool's own set-up statements leave open on PostgreSQL.
+ *
+ * <p>With {@code autoCommit=false}, HikariCP (as of 7.1) does not commit after it applies {@code schema},
+ * {@code connectionInitSql} or {@code connectionTestQuery}; see
+ * <a href="https://github.com/brettwooldridge/HikariCP/issues/1369">its issue</a>. A rollback by this library would
+ * undo those settings for all later borrowers, and a fence cannot be advanced inside that transaction. The guard and
+ * the Spring integration therefore call {@link #commit} before they use a connection. All methods block. (E5)
+ */
+public final class PoolSetUp {
+
+    /** The network timeout during {@link #commit}. It equals HikariCP's default {@code validationTimeout}. */
+    private static final int REPLY_TIMEOUT_MILLIS = 5000;
+
+    /** The SQLSTATE from a PostgreSQL-compatible server that lacks {@code txid_current_if_assigned}. */
+    private static final String UNDEFINED_FUNCTION = "42883";
+
+    private static final String ADVICE =
+            "Set isolateInternalQueries, and name the schema with currentSchema in the URL";
+
+    private PoolSetUp() {}
+
+    /**
+     * Commits the pool's set-up transaction, as the first commit of any borrower would. A transaction that has written
+     * data stays open, with a warning.
+     *
+     * @param connection a connection that was just borrowed from {@code source}; it is closed if this method fails
+     * @return the same connection
+     */
+    public static Connection commit(DataSource source, Connection connection) throws SQLException {
+        if (!KnownPools.leavesSetUpOpen(source)) {
+            return connection;
+        }
+        try {
+            if (JdbcDrivers.isInPostgresTransaction(JdbcConnections.unwrapPhysical(connection))) {
+                commitUnlessWritten(connection);
+            }
+            return connection;
+        } catch (SQLException | RuntimeException e) {
+            try (connection) {
+                throw e;
+            }
+        }
+    }
+
+    private static void commitUnlessWritten(Connection connection) throws SQLException {
+        int previousTimeout = connection.getNetworkTimeout();
+        connection.setNetworkTimeout(Runnable::run, REPLY_TIMEOUT_MILLIS);
+        try {
+            if (hasWritten(connection)) {
+                HiddenPart.logOnce(
+                        "The pool's init SQL has written without a commit, so a rollback undoes that write and"
+                                + " the pool's session settings. " + ADVICE);
+            } else {
+                connection.commit();
+            }
+        } catch (SQLException e) {
+            if (!UNDEFINED_FUNCTION.equals(e.getSQLState())) {
+                throw e;
+            }
+            HiddenPart.logOnce("This server cannot show whether the pool's own statements have written, so they are"
+                    + " rolled back. " + ADVICE);
+            connection.rollback();
+        }
+        connection.setNetworkTimeout(Runnable::run, previousTimeout);
+    }
+
+    private static boolean hasWritten(Connection connection) throws SQLException {
+        try (Statement query = connection.createStatement();
+                ResultSet result = query.executeQuery("SELECT pg_catalog.txid_current_if_assigned() IS NOT NULL")) {
+            return !result.next() || result.getBoolean(1);
+        }
+    }
+
+    /**
+     * Warns once if {@link #commit} has to skip a PostgreSQL pool because it is wrapped or subclassed. That code may
+     * have added its own statements to the transaction.
+     */
+    public static void warnIfWrapped(DataSource source) {
+        if (KnownPools.wrapsOpenSetUp(source)) {
+            HiddenPart.logOnce("The pool behind " + source.getClass().getName() + " leaves its own statements"
+                    + " uncommitted, so a rollback can undo its settings, and locked work can be refused. "
+                    + ADVICE);
+        }
+    }
+}
