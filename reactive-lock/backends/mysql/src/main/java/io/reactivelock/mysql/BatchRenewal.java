@@ -69,7 +69,7 @@ final class BatchRenewal extends RowRenewal {
     }
 
     @Override
-    protected Flux<Reply> skippingLockedRows(List<Renewal> renewals) {
+    protected Flux<Reply> renewUnlockedRows(List<Renewal> renewals) {
         Map<Lease, Renewal> distinct =
                 renewals.stream().collect(Collectors.toMap(Lease::of, renewal -> renewal, LONGER, LinkedHashMap::new));
         Map<Lease, List<Renewal>> asked = renewals.stream().collect(Collectors.groupingBy(Lease::of));
@@ -114,7 +114,7 @@ final class BatchRenewal extends RowRenewal {
     }
 
     @Override
-    protected Mono<Boolean> waitingForItsRow(Renewal due) {
+    protected Mono<Boolean> renewLockedRow(Renewal due) {
         List<Renewal> one = List.of(due);
         return connections
                 .onlyRow(update(due(one), one))

@@ -24,12 +24,12 @@ import reactor.core.publisher.Mono;
  * <p>Each reply is read to its end. Only the end confirms the commit, and after a cancel r2dbc-mariadb closes the
  * connection when the last packet of a procedure arrives.
  *
- * @param what the lock name for error messages, or {@link BackendCall#NO_LOCK}
+ * @param lockName the lock name for error messages, or {@link BackendCall#NO_LOCK}
  * @param procedure whether the call works in any commit mode, and refuses an open transaction by itself
  * @param exchange sends the statement and emits its converted rows
  * @param <T> the type of a converted row
  */
-record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<List<T>>> exchange)
+record MySqlCall<T>(String lockName, boolean procedure, Function<Connection, Mono<List<T>>> exchange)
         implements BackendCall<T> {
     /**
      * Without this prefix, r2dbc-mariadb prepares each CALL on the server, and with {@code useServerPrepStmts} every
@@ -39,15 +39,18 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     private static final String UNPREPARED = "/*text*/ ";
 
     /** Returns a call that emits the rows of a query or a procedure. */
-    static <T> MySqlCall<T> rows(String what, String sql, List<?> parameters, Function<? super Readable, T> reader) {
+    static <T> MySqlCall<T> rows(
+            String lockName, String sql, List<?> parameters, Function<? super Readable, T> reader) {
         return new MySqlCall<>(
-                what, sql.startsWith("CALL "), connection -> read(bound(connection, sql, parameters), reader));
+                lockName, sql.startsWith("CALL "), connection -> read(bound(connection, sql, parameters), reader));
     }
 
     /** Returns a call that emits one number: the rows that a plain statement has matched. */
-    static MySqlCall<Long> count(String what, String sql, List<?> parameters) {
+    static MySqlCall<Long> count(String lockName, String sql, List<?> parameters) {
         return new MySqlCall<>(
-                what, false, connection -> count(connection, sql, parameters).map(List::of));
+                lockName,
+                false,
+                connection -> count(connection, sql, parameters).map(List::of));
     }
 
     /** Returns a call that ends an abandoned session, and emits no rows. */
@@ -104,7 +107,7 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     /** Returns a call that emits no rows instead of an expected error, and so keeps its connection. */
     MySqlCall<T> emptyOn(Predicate<Throwable> expected) {
         return new MySqlCall<>(
-                what, procedure, connection -> exchange.apply(connection).onErrorReturn(expected, List.of()));
+                lockName, procedure, connection -> exchange.apply(connection).onErrorReturn(expected, List.of()));
     }
 
     /** Leaves auto-commit on. */
@@ -123,7 +126,7 @@ record MySqlCall<T>(String what, boolean procedure, Function<Connection, Mono<Li
     public Mono<List<T>> on(BorrowedConnection borrowed) {
         Connection connection = borrowed.connection();
         if (procedure) {
-            return MySqlSessions.meet(PooledConnections.unwrap(connection), sql -> texts(connection, sql))
+            return MySqlSessions.loadSettings(PooledConnections.unwrap(connection), sql -> texts(connection, sql))
                     .then(sent(connection))
                     .onErrorStop();
         }

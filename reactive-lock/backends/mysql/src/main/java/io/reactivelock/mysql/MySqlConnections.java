@@ -36,7 +36,7 @@ final class MySqlConnections extends BackendConnections {
     @Override
     protected Mono<Void> interrupt(Connection closed) {
         return MySqlSessions.directAddress(PooledConnections.unwrap(closed), MySqlDrivers.handshakeSessionId(closed))
-                .map(address -> beside(MySqlCall.kill(address)))
+                .map(address -> onNewConnection(MySqlCall.kill(address)))
                 .orElseGet(Mono::empty);
     }
 
@@ -52,11 +52,11 @@ final class MySqlConnections extends BackendConnections {
 
     private static <T> Mono<T> onlyRow(MySqlCall<T> call, Mono<List<T>> reply) {
         return reply.flatMap(
-                rows -> rows.isEmpty() ? Mono.error(MySqlErrors.noRow(call.what())) : Mono.just(rows.get(0)));
+                rows -> rows.isEmpty() ? Mono.error(MySqlErrors.noRow(call.lockName())) : Mono.just(rows.get(0)));
     }
 
     @Override
-    protected Throwable translate(String what, Throwable error) {
-        return MySqlErrors.of(what, error, replyTimeout());
+    protected Throwable translate(String lockName, Throwable error) {
+        return MySqlErrors.of(lockName, error, replyTimeout());
     }
 }

@@ -47,7 +47,7 @@ final class MySqlDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         byte[] after = bytes(Objects.requireNonNullElse(cursor, ""));
         byte[] lowest = bytes(prefix);
-        byte[] highest = SqlValues.aboveAllWith(prefix);
+        byte[] highest = SqlValues.prefixUpperBound(prefix);
         MySqlCall<byte[]> stepEnd = MySqlCall.rows(
                 NO_LOCK, sql.stepEnd(), List.of(after, lowest, highest), row -> SqlValues.value(row, 0, byte[].class));
         return connections.onPool(stepEnd).flatMap(end -> {

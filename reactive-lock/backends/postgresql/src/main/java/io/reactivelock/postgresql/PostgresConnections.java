@@ -32,7 +32,7 @@ final class PostgresConnections extends BackendConnections {
     }
 
     @Override
-    protected Throwable translate(String what, Throwable error) {
-        return PostgresErrors.of(what, error, replyTimeout());
+    protected Throwable translate(String lockName, Throwable error) {
+        return PostgresErrors.of(lockName, error, replyTimeout());
     }
 }

@@ -49,7 +49,7 @@ final class PostgresRenewal extends RowRenewal {
     }
 
     @Override
-    protected Flux<Reply> skippingLockedRows(List<Renewal> renewals) {
+    protected Flux<Reply> renewUnlockedRows(List<Renewal> renewals) {
         SqlCall<Map.Entry<UUID, Outcome>> call = call(
                 skipping,
                 renewals,
@@ -65,7 +65,7 @@ final class PostgresRenewal extends RowRenewal {
     }
 
     @Override
-    protected Mono<Boolean> waitingForItsRow(Renewal due) {
+    protected Mono<Boolean> renewLockedRow(Renewal due) {
         return connections.onPool(call(waiting, List.of(due), row -> true)).map(rows -> !rows.isEmpty());
     }
 

@@ -18,13 +18,13 @@ import reactor.core.publisher.Mono;
 /**
  * One auto-commit statement, with its parameters and the reader of its rows.
  *
- * @param what the lock name for error messages, or {@link BackendCall#NO_LOCK}
+ * @param lockName the lock name for error messages, or {@link BackendCall#NO_LOCK}
  * @param sql the SQL text
  * @param parameters the values of the placeholders, in order
  * @param reader converts a row
  * @param <T> the type of a converted row
  */
-record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? super Readable, ? extends T> reader)
+record SqlCall<T>(String lockName, String sql, List<Object> parameters, Function<? super Readable, ? extends T> reader)
         implements BackendCall<T> {
     private static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED";
 
@@ -73,7 +73,7 @@ record SqlCall<T>(String what, String sql, List<Object> parameters, Function<? s
                 throw message.exception();
             }
             if (StandbyWarning.matches(message.sqlState(), PostgresMessages.routine(message))) {
-                throw PostgresErrors.unconfirmed(what, message.message());
+                throw PostgresErrors.unconfirmed(lockName, message.message());
             }
         }
         return segment instanceof Result.RowSegment;

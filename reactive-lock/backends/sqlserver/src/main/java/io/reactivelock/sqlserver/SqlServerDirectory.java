@@ -46,7 +46,7 @@ final class SqlServerDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         String first = cursor != null && cursor.startsWith(prefix) ? cursor : prefix;
         byte[] from = StoredBytes.from(first);
-        byte[] below = SqlValues.aboveAllWith(prefix);
+        byte[] below = SqlValues.prefixUpperBound(prefix);
         return read("", LockSql.LIST, statement -> statement.bind("first", from).bind("below", below))
                 .map(SqlServerDirectory::page);
     }

@@ -187,7 +187,7 @@ public final class SqlServerLockBackend implements LockBackend {
                         LockSql.FORGET,
                         statement -> statement
                                 .bind("first", StoredBytes.from(prefix))
-                                .bind("below", SqlValues.aboveAllWith(prefix))
+                                .bind("below", SqlValues.prefixUpperBound(prefix))
                                 .bind("micros", TimeUnit.MICROSECONDS.convert(unused)),
                         row -> true)
                 .count()

@@ -4,17 +4,22 @@ import io.r2dbc.spi.Connection;
 import java.util.List;
 import reactor.core.publisher.Mono;
 
-/** A lock backend's request that commits by itself. Both methods read the whole reply, and emit its rows. */
+/**
+ * One auto-commit request of the PostgreSQL or MySQL lock backend, such as an acquisition or a renewal.
+ *
+ * <p>{@link BackendConnections} chooses the connection and calls one of the two {@code on} methods, on any thread. Both
+ * methods must read the whole reply before they emit its rows.
+ */
 public interface BackendCall<T> {
     /** The lock name for calls that concern no single lock. */
     String NO_LOCK = "";
 
     /** Returns the lock name for error messages, or {@link #NO_LOCK}. */
-    String what();
+    String lockName();
 
-    /** Runs on a connection of the backend's own. */
+    /** Runs the call on a connection that only the backend uses. */
     Mono<List<T>> on(Connection connection);
 
-    /** Runs on a connection of the application, which may have an open transaction or other settings. */
+    /** Runs the call on a connection from the application's pool, which may have an open transaction. */
     Mono<List<T>> on(BorrowedConnection borrowed);
 }

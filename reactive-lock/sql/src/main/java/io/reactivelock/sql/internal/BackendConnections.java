@@ -15,94 +15,107 @@ import reactor.util.Loggers;
 import reactor.util.retry.Retry;
 
 /**
- * Sends a lock backend's calls on the application's pool or on one dedicated connection, and translates their errors.
- * A call that has been sent runs to its end, even after a cancel. Thread-safe.
+ * Runs the calls of the PostgreSQL or MySQL lock backend, with a reply timeout and a retry after a lost connection.
+ * Each backend has a subclass that classifies its database's errors.
  *
- * <p>Renewals use the dedicated connection because they must not wait for an exhausted pool.
+ * <p>Most calls borrow a connection from the application's pool. Renewals and notifications use a
+ * {@link DedicatedConnection}, because they must not wait for an exhausted pool. A call that has been sent runs to
+ * completion even if its subscriber cancels. This class is thread-safe and does not block.
  */
 public abstract class BackendConnections {
     private static final Logger LOG = Loggers.getLogger(BackendConnections.class);
 
-    /** The longest delay for the reset of a silent connection, whose abandoned request can arrive meanwhile. (A14) */
-    private static final Duration TO_EXAMINE = Duration.ofMillis(200);
+    /**
+     * Limits {@link #checkForPacketLoss}. The check delays the reset of the socket, and until then the abandoned
+     * request can still reach the server. (A14)
+     */
+    private static final Duration PACKET_CHECK_TIMEOUT = Duration.ofMillis(200);
 
     private final ReplyTimeouts timeouts;
-    private final ReplyTimeouts interrupts = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
-    private final R2dbcConnectionTemplate lender;
-    private final R2dbcConnectionTemplate bypass;
+    private final ReplyTimeouts interruptTimeouts = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
+    private final R2dbcConnectionTemplate pooled;
+    private final R2dbcConnectionTemplate unpooled;
     private final DedicatedConnection dedicated;
-    private final SerialQueue turns = new SerialQueue();
-    private final IdleConnectionValidator doubts = new IdleConnectionValidator(this::test);
+    private final SerialQueue interruptQueue = new SerialQueue();
+    private final IdleConnectionValidator idleValidator = new IdleConnectionValidator(this::ping);
 
+    /**
+     * @param direct opens connections outside the pool: the dedicated one, and those that interrupt a statement
+     */
     @SuppressWarnings("this-escape") // the dedicated connection calls back only after its first statement
     protected BackendConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
         this.timeouts = new ReplyTimeouts(replyTimeout);
-        this.lender = new R2dbcConnectionTemplate(pool, timeouts, timeouts);
-        this.bypass = new R2dbcConnectionTemplate(PooledConnections.beside(direct), interrupts, timeouts);
-        this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::interruptInTurn);
+        this.pooled = new R2dbcConnectionTemplate(pool, timeouts, timeouts);
+        this.unpooled = new R2dbcConnectionTemplate(PooledConnections.beside(direct), interruptTimeouts, timeouts);
+        this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::queueInterrupt);
     }
 
     /** Converts any failure of a call to the backend's exception. */
-    protected abstract Throwable translate(String what, Throwable error);
+    protected abstract Throwable translate(String lockName, Throwable error);
 
-    /** Tells whether the error of a statement, or its timeout, requires a new connection. */
+    /** Returns whether the error of a statement, or its timeout, requires a new connection. */
     protected abstract boolean isUnusable(Throwable error);
 
-    /** Tells whether the driver or the server reports the end of the connection. */
+    /** Returns whether the error means that the connection was closed, so that another connection may succeed. */
     protected abstract boolean isLost(Throwable error);
 
-    /** Ends the statement of a closed connection on the server. (G12) */
+    /** Stops the statement that the server is still running for a connection that the client has closed. (G12) */
     protected abstract Mono<Void> interrupt(Connection closed);
 
     public final Duration replyTimeout() {
         return timeouts.length();
     }
 
-    /** Repeats a call whose connection has died, as an idle one can without notice. All calls are idempotent. (A13) */
+    /**
+     * Runs a call on a pooled connection. The call is retried if the connection is lost, because an idle connection can
+     * die unnoticed. That is safe because all backend calls are idempotent. (A13)
+     */
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
-        Mono<List<T>> attempt =
-                lender.lendWithDeadline(borrowed -> on(borrowed, call), this::examine, this::interruptInTurn);
-        return translated(call.what(), attempt.onErrorResume(this::isLost, lost -> again(attempt, lost)));
+        Mono<List<T>> attempt = pooled.withDeadline(
+                borrowed -> runBorrowed(borrowed, call), this::checkForPacketLoss, this::queueInterrupt);
+        return translateErrors(call.lockName(), attempt.onErrorResume(this::isLost, lost -> retry(attempt, lost)));
     }
 
     /**
-     * Tests the idle connections only if packets of the silent one were lost. A paused or busy server misses the
-     * deadline too, and the tests would then empty the application's pool. (G14)
+     * Validates the pool's idle connections if a connection that timed out has unacknowledged packets. A timeout alone
+     * is not enough: on a paused or busy server, the validation would time out too and empty the pool. (G14)
      */
-    private Mono<Void> examine(Connection silent) {
-        return Mono.justOrEmpty(PooledConnections.socket(silent))
-                .filterWhen(wire -> LostPackets.read(List.of(wire)).map(lost -> lost.unanswered(wire) > 0))
-                .doOnNext(wire -> doubts.start())
+    private Mono<Void> checkForPacketLoss(Connection timedOut) {
+        return Mono.justOrEmpty(PooledConnections.socket(timedOut))
+                .filterWhen(socket -> LostPackets.read(List.of(socket)).map(lost -> lost.unanswered(socket) > 0))
+                .doOnNext(socket -> idleValidator.start())
                 .then()
-                .timeout(TO_EXAMINE)
+                .timeout(PACKET_CHECK_TIMEOUT)
                 .doOnError(e -> LOG.debug("Could not read the state of a socket", e))
                 .onErrorComplete();
     }
 
-    private Mono<Void> test(Runnable hasBorrowed) {
-        return lender.lendWithDeadline(
-                borrowed -> Flux.defer(() -> borrowed.connection()
-                                .createStatement("SELECT 1")
-                                .execute())
-                        .concatMap(Result::getRowsUpdated)
-                        .then()
-                        .doFirst(hasBorrowed)
-                        .doOnError(e -> borrowed.markUnusable()),
-                silent -> Mono.empty());
+    /** Runs {@code SELECT 1} on a pooled connection, and discards the connection if the query fails. */
+    private Mono<Void> ping(Runnable onBorrowed) {
+        return pooled.withDeadline(borrowed -> Flux.defer(
+                        () -> borrowed.connection().createStatement("SELECT 1").execute())
+                .concatMap(Result::getRowsUpdated)
+                .then()
+                .doFirst(onBorrowed)
+                .doOnError(e -> borrowed.markUnusable()));
     }
 
-    /** A refusal of the repeat says nothing about the first request, so each failure is an unknown outcome. (A4) */
-    private <T> Mono<T> again(Mono<T> attempt, Throwable lost) {
-        return attempt.retryWhen(Retry.max(ConnectionTemplate.MOST_DEAD).filter(this::isLost))
+    /**
+     * Retries a call whose connection was lost. The first request may have committed, so any failure of the retry is
+     * reported as an {@code IOException}, which stands for an unknown outcome. (A4)
+     */
+    private <T> Mono<T> retry(Mono<T> attempt, Throwable lost) {
+        return attempt.retryWhen(
+                        Retry.max(ConnectionTemplate.MAX_DEAD_CONNECTIONS).filter(this::isLost))
                 .timeout(replyTimeout())
-                .onErrorMap(refusal -> {
+                .onErrorMap(retryError -> {
                     IOException unknown = new IOException(lost.getMessage(), lost);
-                    unknown.addSuppressed(refusal);
+                    unknown.addSuppressed(retryError);
                     return unknown;
                 });
     }
 
-    private <T> Mono<List<T>> on(BorrowedConnection borrowed, BackendCall<T> call) {
+    private <T> Mono<List<T>> runBorrowed(BorrowedConnection borrowed, BackendCall<T> call) {
         return call.on(borrowed).onErrorResume(e -> {
             if (isUnusable(e)) {
                 borrowed.markUnusable();
@@ -113,34 +126,35 @@ public abstract class BackendConnections {
     }
 
     /**
-     * Ends when the interrupt has had its time. The closed connection keeps its place in the pool until then, so calls
-     * cannot abandon sessions faster than a slow server ends them.
+     * Runs {@link #interrupt} after the earlier interrupts, and waits briefly for it. The closed connection keeps its
+     * slot in the pool until then, so that calls cannot abandon sessions faster than a slow server terminates them.
      */
-    private Mono<Void> interruptInTurn(Connection closed) {
-        return turns.enqueue(ConnectionTemplate.startInterrupt(Mono.defer(() -> interrupt(closed))));
+    private Mono<Void> queueInterrupt(Connection closed) {
+        return interruptQueue.enqueue(ConnectionTemplate.startInterrupt(Mono.defer(() -> interrupt(closed))));
     }
 
-    /** Sends a call on a new connection, because all others may be blocked. */
-    protected final Mono<Void> beside(BackendCall<?> call) {
-        return interrupts
-                .limit(bypass.lendWithDeadline(
-                        borrowed -> call.on(borrowed.connection()).onErrorComplete(e -> borrowed.isCancelled()),
-                        silent -> Mono.empty()))
+    /** Runs a call such as {@code KILL} on a new connection, because all existing connections may be blocked. */
+    protected final Mono<Void> onNewConnection(BackendCall<?> call) {
+        return interruptTimeouts
+                .limit(unpooled.withDeadline(
+                        borrowed -> call.on(borrowed.connection()).onErrorComplete(e -> borrowed.isCancelled())))
                 .then();
     }
 
+    /** Runs a call on the dedicated connection, which is opened if necessary. The call is not retried. */
     public final <T> Mono<List<T>> onDedicated(BackendCall<T> call) {
-        return translated(
-                call.what(), dedicated.get().flatMap(connection -> dedicated.send(connection, call.on(connection))));
+        Mono<List<T>> reply = dedicated.get().flatMap(connection -> dedicated.send(connection, call.on(connection)));
+        return translateErrors(call.lockName(), reply);
     }
 
-    /** Sends a call that belongs to one session from {@link #dedicated()}, such as a listener's. */
+    /** Runs a call that depends on session state, such as {@code LISTEN}, on a connection from {@link #dedicated()}. */
     public final <T> Mono<List<T>> onDedicated(Connection connection, BackendCall<T> call) {
-        return translated(call.what(), dedicated.send(connection, call.on(connection)));
+        return translateErrors(call.lockName(), dedicated.send(connection, call.on(connection)));
     }
 
+    /** Emits the dedicated connection, which is opened if necessary. */
     public final Mono<Connection> dedicated() {
-        return translated(BackendCall.NO_LOCK, dedicated.get());
+        return translateErrors(BackendCall.NO_LOCK, dedicated.get());
     }
 
     /** Closes the dedicated connection. */
@@ -148,7 +162,7 @@ public abstract class BackendConnections {
         return dedicated.close();
     }
 
-    private <T> Mono<T> translated(String what, Mono<T> call) {
-        return call.onErrorMap(e -> translate(what, e));
+    private <T> Mono<T> translateErrors(String lockName, Mono<T> reply) {
+        return reply.onErrorMap(e -> translate(lockName, e));
     }
 }

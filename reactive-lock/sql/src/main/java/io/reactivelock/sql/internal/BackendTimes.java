@@ -4,16 +4,17 @@ import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 
 /**
- * The settings of a lock backend that keeps its queue in a database, with their defaults and limits.
+ * The timing options of the PostgreSQL and MySQL lock backends, with their defaults and valid ranges.
  *
- * @param claimTime the time that a waiter has to claim a hand-off
- * @param replyTimeout the time that a call waits for a connection, and again for the reply
+ * @param claimTime how long a released lock stays reserved for the next waiter. The waiter must claim this hand-off in
+ *     time, or the lock passes to another waiter.
+ * @param replyTimeout how long a call waits for a connection, and then again for the reply
  */
 public record BackendTimes(Duration claimTime, Duration replyTimeout) {
     public static final BackendTimes DEFAULT = new BackendTimes(Duration.ofSeconds(1), Duration.ofSeconds(5));
 
-    /** Checks per claim time of a waiter without signals, so that it does not miss a hand-off. */
-    private static final int ASKS_WITHIN_CLAIM = 8;
+    /** A waiter that gets no notifications polls this often, so that it does not miss a hand-off. */
+    private static final int POLLS_PER_CLAIM_TIME = 8;
 
     public BackendTimes {
         Checks.inRange("claim time", claimTime, Duration.ofMillis(10), Duration.ofMinutes(1));
@@ -30,12 +31,12 @@ public record BackendTimes(Duration claimTime, Duration replyTimeout) {
 
     /** Returns the claim time of a request, which is at most its lease time. */
     public Duration claimTimeFor(Duration leaseTime) {
-        return shorter(claimTime, leaseTime);
+        return min(claimTime, leaseTime);
     }
 
-    /** Returns the check interval of a waiter whose signals do not arrive. (F8) */
+    /** Returns the polling interval for a waiter that gets no notifications from the database. (F8) */
     public Duration polling(Duration checkInterval) {
-        return shorter(claimTime.dividedBy(ASKS_WITHIN_CLAIM), checkInterval);
+        return min(claimTime.dividedBy(POLLS_PER_CLAIM_TIME), checkInterval);
     }
 
     /** Checks the time for which a lock name must have been unused before its row is deleted. */
@@ -43,7 +44,7 @@ public record BackendTimes(Duration claimTime, Duration replyTimeout) {
         return Checks.inRange("unused", unused, Duration.ofMinutes(1), Duration.ofDays(36_500));
     }
 
-    private static Duration shorter(Duration one, Duration other) {
+    private static Duration min(Duration one, Duration other) {
         return one.compareTo(other) < 0 ? one : other;
     }
 }

@@ -4,13 +4,18 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.util.context.Context;
 
-/** A connection of any driver from a {@link ConnectionTemplate}, which one subscription uses sequentially. */
+/**
+ * The state of one checkout from a {@link ConnectionTemplate}: whether the subscriber has cancelled, and whether the
+ * connection may return to its pool. A subclass adds the connection itself.
+ *
+ * <p>One subscription uses the connection sequentially, but the cancellation can come from any thread.
+ */
 public abstract class Borrowed {
     private final Sinks.Empty<Void> cancellation = Sinks.unsafe().empty();
     private volatile boolean cancelled;
     private volatile boolean unusable;
 
-    /** Makes the lender close the connection, so that the pool replaces it. (G10) */
+    /** Makes {@link #release} close the physical connection, so that the pool replaces it. (G10) */
     public final void markUnusable() {
         unusable = true;
     }
@@ -23,17 +28,17 @@ public abstract class Borrowed {
         return cancelled;
     }
 
-    /** Fails when the borrower cancels, and has no other signal. */
+    /** Returns a {@code Mono} that fails when the subscriber cancels, and otherwise never terminates. */
     public final Mono<Void> cancellation() {
         return cancellation.asMono();
     }
 
-    /** Cancels the work and signals an error when the borrower cancels. */
+    /** Runs work that is safe to abandon. If the subscriber cancels, the work is cancelled and the result fails. */
     public final <T> Mono<T> unlessCancelled(Mono<T> work) {
         return Mono.firstWithSignal(cancellation().then(Mono.<T>empty()), work);
     }
 
-    /** Marks the connection as unusable, and returns the error for a transaction that it arrived with. (E5) */
+    /** Marks a connection that was borrowed with an open transaction as unusable, and returns the error. (E5) */
     public final ForeignTransactionException foreignTransaction() {
         markUnusable();
         return new ForeignTransactionException();
@@ -47,7 +52,7 @@ public abstract class Borrowed {
     /** Returns the connection to its pool, or closes it if it is unusable, and then runs the callback. */
     protected abstract void release(Context context, Runnable then);
 
-    /** The signal that the borrower has cancelled. It never reaches a subscriber. */
+    /** The error of {@link #cancellation()}. It unwinds the work, and never reaches the subscriber. */
     static final class Cancelled extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

@@ -7,7 +7,11 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Signal;
 import reactor.util.context.Context;
 
-/** An R2DBC connection from a {@link R2dbcConnectionTemplate}. */
+/**
+ * One checkout of an R2DBC connection from an {@link R2dbcConnectionTemplate}. The lock backends use it to keep their
+ * statements out of a transaction that the previous borrower left open, where they would never be committed. One
+ * subscription uses it sequentially.
+ */
 public final class BorrowedConnection extends Borrowed {
     private final Connection connection;
     private final ReplyTimeouts timeouts;

@@ -17,20 +17,24 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Sends the attempts of waiters, so that a busy pool starves no hand-off. Thread-safe. (F3)
+ * Sends the lock attempts of queued waiters for the PostgreSQL and MySQL backends, and falls back to the dedicated
+ * connection when a busy pool would make a waiter miss its hand-off. Thread-safe. (F3)
  *
- * <p>An attempt must confirm a hand-off within the claim time, and the wait for a pooled connection can be longer. An
- * attempt whose holder has got a hand-off therefore also asks for the dedicated connection, after an eighth of that
- * time. Only the connection that is free first sends it, because a late copy could take the lock after its release.
+ * <p>In a hand-off, the database reserves a released lock for the next waiter, which must claim it with another attempt
+ * within the claim time. The wait for a pooled connection can be longer than that. After an eighth of the claim time,
+ * such an attempt therefore also queues for the dedicated connection. Only the connection that is available first sends
+ * the attempt, because a late duplicate could acquire the lock again after its release.
  */
 public final class Claims {
-    private static final int PARTS_OF_CLAIM = 8;
+    private static final int CLAIM_TIME_DIVISOR = 8;
 
-    /** The signal for a waiter that has left is never used, and makes room for a newer one. */
-    private static final int MOST_UNCLAIMED = 4_096;
+    /**
+     * Bounds {@link #unclaimed}, because a waiter that has left never claims its hand-off. The oldest one is dropped.
+     */
+    private static final int MAX_UNCLAIMED = 4_096;
 
     private final BackendConnections connections;
-    private final Mono<Void> patience;
+    private final Mono<Void> fallbackDelay;
 
     // Guarded by this
     private final Map<Holder, Attempt> pending = new HashMap<>();
@@ -38,22 +42,28 @@ public final class Claims {
 
     public Claims(BackendConnections connections, Duration claimTime) {
         this.connections = connections;
-        this.patience = new ReplyTimeouts(claimTime.dividedBy(PARTS_OF_CLAIM))
+        this.fallbackDelay = new ReplyTimeouts(claimTime.dividedBy(CLAIM_TIME_DIVISOR))
                 .limitOnly(Mono.<Void>never())
                 .onErrorComplete();
     }
 
-    /** Notes a signal before the client sees it. A hand-off without a time only tells a waiter to queue again. */
+    /**
+     * Records a hand-off. Call it for each notification before the lock client sees it. A hand-off without a server
+     * time is ignored, because it only tells the waiter to queue again.
+     */
     public void heard(WaitSignal signal) {
         if (signal instanceof WaitSignal.HandOff handOff
                 && !handOff.serverTime().isZero()) {
-            handedOff(handOff.holder()).tryEmitEmpty();
+            recordHandOff(handOff.holder()).tryEmitEmpty();
         }
     }
 
-    /** Also keeps the holder in mind, because its pending attempt may have been answered before the hand-off. */
-    private synchronized Sinks.Empty<Void> handedOff(Holder holder) {
-        if (unclaimed.add(holder) && unclaimed.size() > MOST_UNCLAIMED) {
+    /**
+     * Remembers the hand-off for the holder's next attempt, and returns the sink that notifies its pending attempt.
+     * Both are needed, because the server may have answered the pending attempt before the hand-off.
+     */
+    private synchronized Sinks.Empty<Void> recordHandOff(Holder holder) {
+        if (unclaimed.add(holder) && unclaimed.size() > MAX_UNCLAIMED) {
             unclaimed.remove(unclaimed.iterator().next());
         }
         Attempt attempt = pending.get(holder);
@@ -70,12 +80,12 @@ public final class Claims {
         return Mono.using(
                 () -> begin(holder),
                 attempt -> {
-                    Mono<List<AttemptResult>> hurried = attempt.handedOff
+                    Mono<List<AttemptResult>> fallback = attempt.handedOff
                             .asMono()
-                            .then(patience)
-                            .then(Mono.defer(() -> attempt.by(Route.DEDICATED, dedicated.get())));
-                    return Mono.firstWithSignal(hurried, attempt.by(Route.POOL, pooled))
-                            .doOnNext(rows -> answered(holder, rows));
+                            .then(fallbackDelay)
+                            .then(Mono.defer(() -> attempt.sendOn(Route.DEDICATED, dedicated.get())));
+                    return Mono.firstWithSignal(fallback, attempt.sendOn(Route.POOL, pooled))
+                            .doOnNext(rows -> forgetIfGranted(holder, rows));
                 },
                 attempt -> end(holder, attempt));
     }
@@ -89,17 +99,18 @@ public final class Claims {
         return attempt;
     }
 
-    private synchronized void answered(Holder holder, List<AttemptResult> rows) {
+    private synchronized void forgetIfGranted(Holder holder, List<AttemptResult> rows) {
         if (!rows.isEmpty() && rows.get(0) instanceof AttemptResult.Granted) {
             unclaimed.remove(holder);
         }
     }
 
     private synchronized void end(Holder holder, Attempt attempt) {
-        attempt.take(Route.NONE);
+        attempt.tryChoose(Route.NONE);
         pending.remove(holder, attempt);
     }
 
+    /** The connection that sends an attempt. */
     private enum Route {
         UNDECIDED,
         POOL,
@@ -109,47 +120,53 @@ public final class Claims {
         NONE
     }
 
-    /** One subscription. The route that takes it decides its outcome, and the other one stays silent. */
+    /**
+     * One subscription to {@link #enqueue}. The chosen route signals its outcome, and the other route never signals.
+     */
     private final class Attempt {
         final Sinks.Empty<Void> handedOff = Sinks.empty();
         private final AtomicReference<Route> route = new AtomicReference<>(Route.UNDECIDED);
 
-        boolean take(Route wanted) {
-            return route.compareAndSet(Route.UNDECIDED, wanted) || route.get() == wanted;
+        /** Chooses the route unless another one was chosen first, and returns whether it is the chosen one. */
+        boolean tryChoose(Route candidate) {
+            return route.compareAndSet(Route.UNDECIDED, candidate) || route.get() == candidate;
         }
 
         /**
-         * A pool without a connection fails the attempt. A missing dedicated connection leaves it to the pool. The reply
-         * leaves the thread of that connection, because it starts the holder's work, which must delay no renewal. (B8)
+         * Waits for the route's connection, and sends the call unless the other route was faster. A failure to borrow
+         * from the pool fails the attempt, while a failure to open the dedicated connection leaves it to the pool.
+         *
+         * <p>A reply on the dedicated connection moves to another thread, because it starts the application's work,
+         * which must not delay renewals. (B8)
          */
-        Mono<List<AttemptResult>> by(Route own, BackendCall<AttemptResult> call) {
-            OnRoute ifTaken = new OnRoute(this, own, call);
-            Mono<List<AttemptResult>> reply = own == Route.POOL
-                    ? connections.onPool(ifTaken).onErrorComplete(e -> !take(own))
+        Mono<List<AttemptResult>> sendOn(Route candidate, BackendCall<AttemptResult> call) {
+            RoutedCall routed = new RoutedCall(this, candidate, call);
+            Mono<List<AttemptResult>> reply = candidate == Route.POOL
+                    ? connections.onPool(routed).onErrorComplete(e -> !tryChoose(candidate))
                     : connections
-                            .onDedicated(ifTaken)
-                            .onErrorComplete(e -> route.get() != own)
+                            .onDedicated(routed)
+                            .onErrorComplete(e -> route.get() != candidate)
                             .publishOn(Schedulers.parallel());
             return reply.switchIfEmpty(Mono.never());
         }
     }
 
-    /** A call that is sent only if its route takes the attempt, and is empty otherwise. */
-    private record OnRoute(Attempt attempt, Route route, BackendCall<AttemptResult> call)
+    /** A call that is sent only if its route is chosen, and completes empty otherwise. */
+    private record RoutedCall(Attempt attempt, Route route, BackendCall<AttemptResult> call)
             implements BackendCall<AttemptResult> {
         @Override
-        public String what() {
-            return call.what();
+        public String lockName() {
+            return call.lockName();
         }
 
         @Override
         public Mono<List<AttemptResult>> on(Connection connection) {
-            return Mono.defer(() -> attempt.take(route) ? call.on(connection) : Mono.empty());
+            return Mono.defer(() -> attempt.tryChoose(route) ? call.on(connection) : Mono.empty());
         }
 
         @Override
         public Mono<List<AttemptResult>> on(BorrowedConnection borrowed) {
-            return attempt.take(route) ? call.on(borrowed) : Mono.empty();
+            return attempt.tryChoose(route) ? call.on(borrowed) : Mono.empty();
         }
     }
 }

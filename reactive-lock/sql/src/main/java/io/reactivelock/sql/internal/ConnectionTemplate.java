@@ -13,41 +13,51 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Borrows a connection, runs work on it, returns the connection, and then signals the result. Thread-safe. (G7)
+ * Borrows a connection, runs work on it, releases the connection, and then signals the result. The SQL lock backends
+ * and guards use it for all drivers. It is thread-safe, and the work starts on the thread that delivers the connection.
+ * (G7)
  *
- * <p>{@code Mono.usingWhen} leaks a connection when a cancel races with its arrival, as does every operator that may
- * drop a value. This class therefore cancels neither the pool nor the work. A connection that arrives after a cancel or
- * a timeout goes back unused. Running work learns of a cancel from its {@link Borrowed}, and stops at a safe
- * point.
+ * <p>{@code Mono.usingWhen} leaks a connection when a cancellation races with its arrival, as does every operator that
+ * may drop a value. This class therefore cancels neither the pool's request nor the work. A connection that arrives
+ * after a cancellation or a timeout is released unused. Running work sees a cancellation through its {@link Borrowed},
+ * and stops at a safe point.
+ *
+ * @see <a href="https://github.com/r2dbc/r2dbc-pool/issues/198">A report of such a leak with r2dbc-pool</a>
  */
 public class ConnectionTemplate<B extends Borrowed> {
-    /** The texts with which r2dbc-pool, or a driver in its validation query, reports a connection that died while idle. */
-    private static final Pattern DEAD = Pattern.compile("validation failed|[Cc]onnection is close");
+    /**
+     * Matches the messages with which r2dbc-pool 1.0.2, or a driver that runs its validation query, reports a
+     * connection that died while idle.
+     */
+    private static final Pattern DEAD_CONNECTION = Pattern.compile("validation failed|[Cc]onnection is close");
 
-    /** More than most pools have connections. Each failed request removes at least one dead connection. */
-    static final int MOST_DEAD = 64;
+    /** Limits the retries after dead connections. Each one evicts a connection, and few pools have this many. */
+    static final int MAX_DEAD_CONNECTIONS = 64;
 
-    /** The time for the interrupt of an abandoned statement, before its connection makes room for another. */
-    private static final Duration INTERRUPT = Duration.ofMillis(500);
+    /** How long {@link #startInterrupt} waits, and so how long an abandoned connection keeps its slot in the pool. */
+    private static final Duration INTERRUPT_WAIT = Duration.ofMillis(500);
 
-    /** The time for the whole interrupt. It needs a new connection, which can take longer than a short reply timeout. */
+    /** Limits a whole interrupt. It opens a connection, which can take longer than a short reply timeout. */
     public static final Duration INTERRUPT_TIMEOUT = Duration.ofSeconds(30);
 
     private static final Logger LOG = Loggers.getLogger(ConnectionTemplate.class);
 
-    private final Mono<B> request;
-    private final ReplyTimeouts connecting;
+    private final Mono<B> acquire;
+    private final ReplyTimeouts timeouts;
 
     /**
-     * @param request borrows one connection for each subscription
-     * @param connecting limits the wait for a connection, which then fails with a {@link NoConnectionException}
+     * @param acquire borrows one connection for each subscription
+     * @param timeouts limits the wait for a connection, which then fails with a {@link NoConnectionException}
      */
-    public ConnectionTemplate(Mono<B> request, ReplyTimeouts connecting) {
-        this.request = request;
-        this.connecting = connecting;
+    public ConnectionTemplate(Mono<B> acquire, ReplyTimeouts timeouts) {
+        this.acquire = acquire;
+        this.timeouts = timeouts;
     }
 
-    /** Marks a borrower whose writes no pool may check against the leases of its Context, such as the library itself. */
+    /**
+     * Marks a Context so that a fenced pool hands out a plain connection, even if the Context has leases. All checkouts
+     * of this class are marked, because the library's own statements must not be fenced again.
+     */
     public static Context exempt(Context context) {
         return context.put(ConnectionTemplate.class, true);
     }
@@ -57,33 +67,39 @@ public class ConnectionTemplate<B extends Borrowed> {
     }
 
     /**
-     * Starts the interrupt of a statement that its client has given up, and waits briefly. The server does not notice a
-     * closed socket while a statement waits for a lock, so the session would stay beside its successor. (G12)
+     * Starts the interrupt of an abandoned statement, and waits briefly for it. A slow interrupt continues in the
+     * background, and a failure is only logged.
+     *
+     * <p>Closing the connection is not enough: the server does not notice a closed socket while a statement waits for a
+     * lock, so abandoned sessions would pile up. (G12)
      */
     public static Mono<Void> startInterrupt(Mono<Void> interrupt) {
         return Mono.defer(() -> interrupt
                 .doOnError(e -> LOG.debug("Could not interrupt an abandoned statement", e))
                 .onErrorComplete()
                 .cache()
-                .timeout(INTERRUPT, Mono.empty()));
+                .timeout(INTERRUPT_WAIT, Mono.empty()));
     }
 
-    private static boolean isDead(@Nullable Throwable error) {
+    private static boolean isDeadConnection(@Nullable Throwable error) {
         return error != null
-                && (DEAD.matcher(String.valueOf(error.getMessage())).find() || isDead(error.getCause()));
+                && (DEAD_CONNECTION.matcher(String.valueOf(error.getMessage())).find()
+                        || isDeadConnection(error.getCause()));
     }
 
-    /** Lends a connection for any length of time. The work must limit its own statements. */
+    /** Runs work on a borrowed connection, without a deadline. The work must time out its own statements. */
     public final <T> Mono<T> withConnection(Function<B, Mono<T>> work) {
         return withConnection(work, null);
     }
 
     /**
-     * @param abort gives the work a deadline of its own, and ends the session of work that misses it. That deadline
-     *     starts with the work. If the wait counted, a long queue would end healthy sessions, and never shrink. (G15)
+     * Runs work on a borrowed connection, optionally with a deadline. The deadline starts with the work: if the wait
+     * for the pool counted, a long queue would terminate healthy sessions and never shrink. (G15)
+     *
+     * @param abort closes the connection of work that misses the deadline; null for no deadline
      */
     final <T> Mono<T> withConnection(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort) {
-        return Mono.create(sink -> new Loan<>(work, abort, sink).start());
+        return Mono.create(sink -> new Checkout<>(work, abort, sink).start());
     }
 
     private enum State {
@@ -93,15 +109,15 @@ public class ConnectionTemplate<B extends Borrowed> {
     }
 
     /** One subscription. The event that moves the state to {@code ENDED} decides the outcome. */
-    private final class Loan<T> extends ReplyTimeouts.Wait {
+    private final class Checkout<T> extends ReplyTimeouts.Wait {
         private final Function<B, Mono<T>> work;
         private final @Nullable Function<B, Mono<Void>> abort;
         private final MonoSink<T> sink;
         private final Context context;
         private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-        /** The wait for the reply. The loan itself is the wait for the connection. */
-        private final ReplyTimeouts.Wait reply = new ReplyTimeouts.Wait() {
+        /** The timeout of the work. The checkout itself serves as the timeout for the connection. */
+        private final ReplyTimeouts.Wait workDeadline = new ReplyTimeouts.Wait() {
             @Override
             protected void expired() {
                 abortWork();
@@ -111,9 +127,9 @@ public class ConnectionTemplate<B extends Borrowed> {
         private volatile @Nullable B borrowed;
         private volatile Mono<Void> aborted = Mono.empty();
         private @Nullable T value;
-        private int dead;
+        private int deadConnections;
 
-        Loan(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort, MonoSink<T> sink) {
+        Checkout(Function<B, Mono<T>> work, @Nullable Function<B, Mono<Void>> abort, MonoSink<T> sink) {
             this.work = work;
             this.abort = abort;
             this.sink = sink;
@@ -121,92 +137,100 @@ public class ConnectionTemplate<B extends Borrowed> {
         }
 
         void start() {
-            connecting.begin(this);
+            timeouts.begin(this);
             sink.onCancel(this::cancel);
-            ask();
+            requestConnection();
         }
 
-        private void ask() {
+        private void requestConnection() {
             if (state.get() == State.WAITING) {
-                request.subscribe(this::granted, this::failed, this::requireGrant, exempt(context));
+                acquire.subscribe(this::onAcquired, this::onAcquireError, this::requireConnection, exempt(context));
             }
         }
 
-        /** After a restart of the server, a pool gives up at its second dead connection. (A13) */
-        private void failed(Throwable error) {
-            if (isDead(error) && dead++ < MOST_DEAD) {
-                ask();
+        /**
+         * Retries if the pool has found a dead connection. After a server restart all idle connections are dead, and
+         * r2dbc-pool 1.0.2 by default gives up at the second one. (A13)
+         */
+        private void onAcquireError(Throwable error) {
+            if (isDeadConnection(error) && deadConnections++ < MAX_DEAD_CONNECTIONS) {
+                requestConnection();
             } else {
-                refused(error);
+                failWithoutConnection(error);
             }
         }
 
-        private void granted(B lent) {
-            borrowed = lent;
+        private void onAcquired(B connection) {
+            borrowed = connection;
             if (!state.compareAndSet(State.WAITING, State.WORKING)) {
-                lent.release(context, () -> {});
+                connection.release(context, () -> {});
                 return;
             }
-            connecting.end(this);
+            timeouts.end(this);
             if (abort != null) {
-                connecting.begin(reply);
+                timeouts.begin(workDeadline);
             }
-            Mono.defer(() -> work.apply(lent))
-                    .subscribe(result -> value = result, e -> finish(lent, e), () -> finish(lent, null), context);
+            Mono.defer(() -> work.apply(connection))
+                    .subscribe(
+                            result -> value = result,
+                            e -> finish(connection, e),
+                            () -> finish(connection, null),
+                            context);
         }
 
-        private void refused(@Nullable Throwable cause) {
+        private void failWithoutConnection(@Nullable Throwable cause) {
             if (end(State.WAITING)) {
                 sink.error(new NoConnectionException(cause));
             }
         }
 
-        private void requireGrant() {
+        private void requireConnection() {
             if (borrowed == null) {
-                refused(new IllegalStateException("the ConnectionFactory completed without a connection"));
+                failWithoutConnection(
+                        new IllegalStateException("the ConnectionFactory completed without a connection"));
             }
         }
 
         private void cancel() {
             end(State.WAITING);
-            B lent = borrowed;
-            if (lent != null) {
-                lent.cancel();
+            B connection = borrowed;
+            if (connection != null) {
+                connection.cancel();
             }
         }
 
         @Override
         protected void expired() {
-            refused(null);
+            failWithoutConnection(null);
         }
 
         private void abortWork() {
-            B silent = borrowed;
-            if (abort == null || silent == null) {
+            B connection = borrowed;
+            if (abort == null || connection == null) {
                 return;
             }
-            aborted = Mono.defer(() -> abort.apply(silent)).cache();
+            aborted = Mono.defer(() -> abort.apply(connection)).cache();
             if (end(State.WORKING)) {
                 // Closing fails the pending statement, and finish() then returns the connection to its pool.
                 aborted.subscribe();
-                if (!silent.isCancelled()) {
-                    sink.error(connecting.timeout());
+                if (!connection.isCancelled()) {
+                    sink.error(timeouts.timeout());
                 }
             }
         }
 
-        /** Ends the deadline before the return, so that a timeout cannot close the next borrower's connection. */
-        private void finish(B lent, @Nullable Throwable error) {
+        /** Releases the connection. The deadline ends first, so that it cannot close the next borrower's connection. */
+        private void finish(B connection, @Nullable Throwable error) {
             if (end(State.WORKING)) {
-                lent.release(context, () -> signal(lent, error));
+                connection.release(context, () -> signal(connection, error));
             } else {
-                lent.markUnusable();
-                aborted.subscribe(null, null, () -> lent.release(context, () -> {}));
+                connection.markUnusable();
+                aborted.subscribe(null, null, () -> connection.release(context, () -> {}));
             }
         }
 
-        private void signal(B lent, @Nullable Throwable error) {
-            if (lent.isCancelled()) {
+        private void signal(B connection, @Nullable Throwable error) {
+            if (connection.isCancelled()) {
                 if (error != null && !(error instanceof Borrowed.Cancelled)) {
                     // A cancellation causes such errors itself: it interrupts statements and releases the lock.
                     LOG.debug("A database call has failed after its cancellation", error);
@@ -222,7 +246,7 @@ public class ConnectionTemplate<B extends Borrowed> {
             if (!state.compareAndSet(from, State.ENDED)) {
                 return false;
             }
-            connecting.end(from == State.WAITING ? this : reply);
+            timeouts.end(from == State.WAITING ? this : workDeadline);
             return true;
         }
     }

@@ -15,9 +15,10 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * A backend's connection outside the pool, for renewals and notifications. Thread-safe. (B8)
+ * The one connection that a lock backend keeps outside the application's pool, so that renewals and notifications never
+ * wait for that pool. {@link BackendConnections} owns it. Thread-safe. (B8)
  *
- * <p>The connection opens on first use, and again after it has become unusable. All callers share one connection
+ * <p>The connection opens on first use, and again after it has become unusable. Concurrent callers share one connection
  * attempt.
  */
 public final class DedicatedConnection {
@@ -29,14 +30,17 @@ public final class DedicatedConnection {
     private final Predicate<Throwable> isUnusable;
     private final Function<Connection, Mono<Void>> interrupt;
 
-    /** The server would run a statement from its buffer after the interrupt of an earlier one. (G12) */
-    private final SerialQueue turns = new SerialQueue();
+    /**
+     * Prevents pipelining. After the interrupt of one statement, the server would still run the next one from its
+     * receive buffer, although the client has abandoned it. (G12)
+     */
+    private final SerialQueue statements = new SerialQueue();
 
     private final AtomicReference<@Nullable CompletableFuture<Connection>> current = new AtomicReference<>();
 
     /**
-     * @param isUnusable tells whether the error of a statement, or its timeout, requires a new connection
-     * @param interrupt ends the statement of a closed connection on the server
+     * @param isUnusable returns whether the error of a statement, or its timeout, requires a new connection
+     * @param interrupt stops the statement that the server is still running for a closed connection
      */
     public DedicatedConnection(
             ConnectionFactory factory,
@@ -51,9 +55,10 @@ public final class DedicatedConnection {
 
     /** Emits the connection, after replacing a closed one, or fails with a {@link NoConnectionException}. */
     public Mono<Connection> get() {
-        Mono<Connection> opened = Mono.fromFuture(this::future, true);
+        Mono<Connection> opened = Mono.fromFuture(this::currentOrOpen, true);
         Mono<Connection> valid = opened.flatMap(connection -> Mono.from(connection.validate(ValidationDepth.LOCAL))
-                .flatMap(open -> open ? Mono.just(connection) : drop(connection).then(opened)));
+                .flatMap(open ->
+                        open ? Mono.just(connection) : discard(connection).then(opened)));
         return timeouts.limit(valid)
                 .onErrorMap(e -> new NoConnectionException(e instanceof TimeoutException ? null : e));
     }
@@ -61,26 +66,27 @@ public final class DedicatedConnection {
     /** Runs a statement on a connection from {@link #get}, with the timeout. Cancelling does not stop the statement. */
     public <T> Mono<T> send(Connection connection, Mono<T> statement) {
         Mono<T> answered = timeouts.limit(statement)
-                .doOnError(TimeoutException.class, silent -> PooledConnections.reset(connection))
-                .onErrorResume(isUnusable, e -> drop(connection).then(abandon(connection, e)));
-        return Mono.fromFuture(turns.enqueue(answered)::toFuture, true);
+                .doOnError(TimeoutException.class, timeout -> PooledConnections.reset(connection))
+                .onErrorResume(isUnusable, e -> discard(connection).then(interruptIfTimedOut(connection, e)));
+        return Mono.fromFuture(statements.enqueue(answered)::toFuture, true);
     }
 
-    private <T> Mono<T> abandon(Connection closed, Throwable error) {
+    private <T> Mono<T> interruptIfTimedOut(Connection closed, Throwable error) {
         if (error instanceof TimeoutException) {
             interrupt.apply(closed).subscribe();
         }
         return Mono.error(error);
     }
 
-    private CompletableFuture<Connection> future() {
+    /** Returns the current connection attempt, and starts a new one if there is none or the last one failed. */
+    private CompletableFuture<Connection> currentOrOpen() {
         while (true) {
-            CompletableFuture<Connection> known = current.get();
-            if (known == CLOSED || (known != null && !known.isCompletedExceptionally())) {
-                return known;
+            CompletableFuture<Connection> existing = current.get();
+            if (existing == CLOSED || (existing != null && !existing.isCompletedExceptionally())) {
+                return existing;
             }
             CompletableFuture<Connection> attempt = new CompletableFuture<>();
-            if (current.compareAndSet(known, attempt)) {
+            if (current.compareAndSet(existing, attempt)) {
                 open(attempt);
                 return attempt;
             }
@@ -98,28 +104,24 @@ public final class DedicatedConnection {
                         opened -> {
                             MySqlDrivers.repairQueue(opened);
                             if (!attempt.complete(opened)) {
-                                retire(opened).subscribe();
+                                PooledConnections.retire(opened, timeouts).subscribe();
                             }
                         },
                         attempt::completeExceptionally);
     }
 
     /** Closes an unusable connection. The next call opens a new one. */
-    private Mono<Void> drop(Connection connection) {
+    private Mono<Void> discard(Connection connection) {
         return Mono.defer(() -> {
-            CompletableFuture<Connection> known = current.get();
-            if (known != null
-                    && known.isDone()
-                    && !known.isCompletedExceptionally()
-                    && known.getNow(connection) == connection) {
-                current.compareAndSet(known, null);
+            CompletableFuture<Connection> existing = current.get();
+            if (existing != null
+                    && existing.isDone()
+                    && !existing.isCompletedExceptionally()
+                    && existing.getNow(connection) == connection) {
+                current.compareAndSet(existing, null);
             }
             return PooledConnections.discard(connection, timeouts);
         });
-    }
-
-    private Mono<Void> retire(Connection connection) {
-        return PooledConnections.retire(connection, timeouts);
     }
 
     /** Closes the connection, even if it is still opening. Later calls fail. */
@@ -128,7 +130,9 @@ public final class DedicatedConnection {
             CompletableFuture<Connection> last = current.getAndSet(CLOSED);
             return last == null || last == CLOSED
                     ? Mono.empty()
-                    : Mono.fromFuture(last, true).onErrorComplete().flatMap(this::retire);
+                    : Mono.fromFuture(last, true)
+                            .onErrorComplete()
+                            .flatMap(open -> PooledConnections.retire(open, timeouts));
         });
     }
 }

@@ -1,8 +1,9 @@
 package io.reactivelock.sql.internal;
 
 /**
- * A signal that a connection arrived with an open transaction. A pool hands out such a connection if its previous user
- * cancelled during BEGIN. The connection is closed without a commit, so a statement on it has no effect.
+ * Signals that a borrowed connection already had an open transaction. A pool hands out such a connection if its
+ * previous borrower cancelled during {@code BEGIN}. The connection is closed without a commit, so the library's
+ * statement on it has no effect. The backends and guards translate this signal, so it has no stack trace.
  */
 public final class ForeignTransactionException extends RuntimeException {
     private static final long serialVersionUID = 1L;

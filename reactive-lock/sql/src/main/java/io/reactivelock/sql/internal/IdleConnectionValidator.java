@@ -11,27 +11,28 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Tests the idle connections of a pool side by side, after one of its connections has lost packets. A failover or a
- * forgotten flow kills them all, and the callers would otherwise find them one after another. Thread-safe. (G14)
+ * Validates a pool's idle connections concurrently. The lock backends and the guard start it when one connection
+ * appears to be dead. A failover or an expired NAT entry usually breaks the whole pool, and each dead connection would
+ * otherwise cost one caller a full timeout. Thread-safe. (G14)
  *
- * <p>Each test keeps its connection, so that the next test gets another one. The first quick answer ends the series. At
- * most one test of a series waits for the pool at a time.
+ * <p>A test that gets no quick reply keeps its connection, so the next test borrows a different one. Validation stops
+ * at the first test that ends quickly. At most one test for each group of connections waits for the pool at a time.
  */
 public final class IdleConnectionValidator {
 
     private static final Logger LOG = Loggers.getLogger(IdleConnectionValidator.class);
 
-    /** A connection that has not answered after this time is left to its test, and the next one is borrowed. */
-    private static final Duration QUICK = Duration.ofMillis(100);
+    /** How long a test may run before the next one starts alongside it. */
+    private static final Duration QUICK_REPLY = Duration.ofMillis(100);
 
-    private final Supplier<List<Test>> series;
+    private final Supplier<List<Test>> tests;
     private final AtomicBoolean isRunning = new AtomicBoolean();
 
     /** The test of one idle connection. */
     @FunctionalInterface
     public interface Test {
-        /** Borrows a connection, runs the callback, sends a statement, and gives up a dead connection. */
-        Mono<?> start(Runnable hasBorrowed);
+        /** Borrows a connection, runs the callback, sends a query, and discards the connection if it is dead. */
+        Mono<?> start(Runnable onBorrowed);
     }
 
     public IdleConnectionValidator(Test test) {
@@ -39,18 +40,18 @@ public final class IdleConnectionValidator {
     }
 
     /**
-     * @param series returns a test for each group of connections that the pool keeps apart
+     * @param tests returns one test for each group of connections that the pool keeps separate
      */
-    public IdleConnectionValidator(Supplier<List<Test>> series) {
-        this.series = series;
+    public IdleConnectionValidator(Supplier<List<Test>> tests) {
+        this.tests = tests;
     }
 
-    /** Starts the tests unless they are running. */
+    /** Starts the validation in the background, unless it is already running. */
     public void start() {
         if (isRunning.compareAndSet(false, true)) {
-            Flux.defer(() -> Flux.fromIterable(series.get()))
-                    .flatMap(test -> Mono.defer(() -> next(test))
-                            .repeat(ConnectionTemplate.MOST_DEAD)
+            Flux.defer(() -> Flux.fromIterable(tests.get()))
+                    .flatMap(test -> Mono.defer(() -> testNextConnection(test))
+                            .repeat(ConnectionTemplate.MAX_DEAD_CONNECTIONS)
                             .takeWhile(isSlow -> isSlow))
                     .doFinally(end -> isRunning.set(false))
                     .subscribe();
@@ -58,9 +59,9 @@ public final class IdleConnectionValidator {
     }
 
     /** Starts one test, and emits whether its connection has failed to answer quickly. */
-    private static Mono<Boolean> next(Test test) {
+    private static Mono<Boolean> testNextConnection(Test test) {
         Sinks.One<Boolean> isSlow = Sinks.one();
-        test.start(() -> Mono.delay(QUICK).subscribe(late -> isSlow.tryEmitValue(true)))
+        test.start(() -> Mono.delay(QUICK_REPLY).subscribe(late -> isSlow.tryEmitValue(true)))
                 .doOnError(e -> LOG.debug("An idle connection has failed its test", e))
                 .onErrorComplete()
                 .subscribe(null, null, () -> isSlow.tryEmitValue(false));

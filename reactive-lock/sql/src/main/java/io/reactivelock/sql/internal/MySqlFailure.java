@@ -4,8 +4,11 @@ import io.r2dbc.spi.R2dbcException;
 import java.util.function.ToIntFunction;
 
 /**
- * The kind of a MySQL or MariaDB error, by its number. The drivers disagree on the classes of exceptions, and one of
- * them reports no SQLSTATE for {@code SIGNAL}.
+ * Classifies MySQL and MariaDB errors, so that the lock backend and the guard know whether a statement may have taken
+ * effect, and whether its connection is still usable.
+ *
+ * <p>Only the error number counts. r2dbc-mysql 1.4.3 and r2dbc-mariadb 1.4.2 disagree on the exception classes, and one
+ * of them reports no SQLSTATE for {@code SIGNAL}.
  */
 public enum MySqlFailure {
     /** The statement had no effect, and fails until something is repaired. */
@@ -28,10 +31,9 @@ public enum MySqlFailure {
     EXHAUSTED,
     /** The statement had no effect, because the server had closed the idle session. */
     CLOSED_IDLE,
-    /** The reply is missing, or the server ended the session. The statement may have committed. */
+    /** The reply is missing, or the server terminated the session. The statement may have committed. */
     UNKNOWN;
 
-    private static final int DUPLICATE_KEY = 1062;
     private static final int TABLE_EXISTS = 1050;
     private static final int PROCEDURE_EXISTS = 1304;
 
@@ -39,12 +41,12 @@ public enum MySqlFailure {
         return of(number(failure));
     }
 
-    /** Classifies a number for the backend and for the guard. */
+    /** Classifies an error number. Zero stands for an error that did not come from the server. */
     public static MySqlFailure of(int number) {
         return switch (number) {
             case 0, 2006, 2013, 9000 -> UNKNOWN; // not from the server; 9000 is r2dbc-mariadb's own
             case 1053, 1152, 1184, 1927, 3169 -> UNKNOWN; // shutdown, or a killed session
-            case 9001 -> UNKNOWN; // ProxySQL has no server, possibly for its repeat of the statement
+            case 9001 -> UNKNOWN; // ProxySQL has no server, possibly for its retry of the statement
             case 4031 -> CLOSED_IDLE;
             case 1154, 1156, 1157, 1158, 1159, 1160, 1161 -> UNKNOWN; // the server's network errors
             case 1180, 3100 -> UNKNOWN; // failure during the commit, or in its replication
@@ -68,14 +70,17 @@ public enum MySqlFailure {
         return this != PERMANENT && this != TRANSIENT;
     }
 
-    /** Returns whether a failure of this kind reports the end of the connection. */
+    /** Returns whether a failure of this kind means that the connection is already lost. */
     public boolean isLoss() {
         return this == UNKNOWN || this == CLOSED_IDLE;
     }
 
     /**
-     * Returns whether a failure to connect lasts until the user, its password or the database is repaired.
-     * r2dbc-mariadb wraps the server's refusal, and drops its number during MySQL's default authentication.
+     * Returns whether the server has rejected the user, password or database, so that a retry cannot help. The causes
+     * and messages are checked too, because r2dbc-mariadb 1.4.2 wraps the server's error, and drops its number during
+     * MySQL's default authentication.
+     *
+     * @param numbers reads the error number from a driver's exception
      */
     public static boolean isLoginRejected(Throwable failure, ToIntFunction<Throwable> numbers) {
         Throwable cause = failure.getCause();
@@ -95,16 +100,12 @@ public enum MySqlFailure {
         };
     }
 
-    /** Returns whether a table, column or procedure is missing. A missing savepoint has a procedure's number. */
+    /** Returns whether a table, column or procedure is missing. Error 1305 also reports a missing savepoint. */
     public static boolean isMissingObject(Throwable failure) {
         return switch (number(failure)) {
             case 1054, 1146, 1305 -> true;
             default -> false;
         };
-    }
-
-    public static boolean isDuplicateKey(Throwable failure) {
-        return number(failure) == DUPLICATE_KEY;
     }
 
     /** Returns whether another session has created the table or procedure first. */
@@ -114,6 +115,6 @@ public enum MySqlFailure {
 
     /** Returns the server's error number, or 0 if there is none. */
     public static int number(Throwable failure) {
-        return failure instanceof R2dbcException answer ? Math.max(0, answer.getErrorCode()) : 0;
+        return failure instanceof R2dbcException driverError ? Math.max(0, driverError.getErrorCode()) : 0;
     }
 }

@@ -11,42 +11,47 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The settings of each MySQL session that the library depends on. A session is asked at its first use, because a
- * driver cannot know them: under the default {@code autocommit = 0}, MySQL even reports auto-commit. Thread-safe.
+ * Queries and caches the auto-commit mode and the {@link MySqlAddress} of each MySQL or MariaDB session, and turns
+ * auto-commit on for the statements of the lock backend and the guard. Thread-safe.
+ *
+ * <p>Each session is queried on first use, because the driver's view is unreliable: MySQL reports auto-commit to a new
+ * connection even if the server's default is {@code autocommit = 0}. A {@code session} parameter is the weak cache key.
+ * It must be the same object for all borrowers of a physical connection.
  */
 public final class MySqlSessions {
-    /** Follows the statements for which {@link #toAutoCommit} has emitted true, on a connection of the application. */
+    /** Turns auto-commit off again. Send it before releasing a connection that {@link #toAutoCommit} has changed. */
     public static final String RESTORE = "SET autocommit = 0";
 
     /**
-     * Asks whether a transaction is open, for which MySQL has no variable. The first statement then fails with
-     * {@link #TRANSACTION_IN_PROGRESS}. Otherwise the second one undoes it.
+     * Statements that detect an open transaction, for which MySQL has no variable. Inside a transaction, the first one
+     * fails with {@link #TRANSACTION_IN_PROGRESS}. Otherwise the second one undoes the first.
      */
     public static final List<String> REQUIRE_NO_TRANSACTION =
             List.of("SET TRANSACTION ISOLATION LEVEL READ COMMITTED", "ROLLBACK AND NO CHAIN NO RELEASE");
 
-    /** The number with which MySQL and MariaDB refuse to change a transaction that has begun. */
+    /** The error number for {@code SET TRANSACTION} inside an open transaction. */
     public static final int TRANSACTION_IN_PROGRESS = 1568;
 
     /**
-     * Stands in for a text that turns auto-commit on, in a transaction that has begun in that mode. On a bare session
-     * that text changes nothing. The guard has turned the mode off, so the text would commit without a check.
+     * Replaces the application's {@code SET autocommit = 1} in a transaction that began in auto-commit mode. Without
+     * the guard, that statement changes nothing. The guard has turned auto-commit off, so it would commit without the
+     * commit check.
      */
     public static final String NO_EFFECT = "DO 0";
 
-    private static final String ASK = "SELECT CONCAT_WS(' ', @@session.autocommit + 0,"
+    private static final String SETTINGS_QUERY = "SELECT CONCAT_WS(' ', @@session.autocommit + 0,"
             + " @@log_bin AND @@session.binlog_format = 'STATEMENT', " + MySqlAddress.SQL + ")";
 
-    /** The last statement would commit an open transaction. */
+    /** Checks for an open transaction first, because {@code SET autocommit = 1} would commit it. */
     private static final List<String> TO_AUTO_COMMIT = Stream.concat(
                     REQUIRE_NO_TRANSACTION.stream(), Stream.of("SET autocommit = 1"))
             .toList();
 
-    private static final Map<Object, Settings> KNOWN = Collections.synchronizedMap(new WeakHashMap<>());
+    private static final Map<Object, Settings> CACHE = Collections.synchronizedMap(new WeakHashMap<>());
 
     private record Settings(boolean isAutoCommit, MySqlAddress address) {}
 
-    /** The error for a session whose statements would stop a replica. */
+    /** Rejects statement-based binary logging, under which the library's statements would stop a replica. */
     public static final class StatementLogException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -57,20 +62,20 @@ public final class MySqlSessions {
 
     private MySqlSessions() {}
 
-    /** Tells whether a session has been asked, and was in auto-commit then. */
+    /** Returns whether the session was in auto-commit mode when it was last queried, or false if it never was. */
     public static boolean isKnownToAutoCommit(Object session) {
-        Settings known = KNOWN.get(session);
-        return known != null && known.isAutoCommit();
+        Settings cached = CACHE.get(session);
+        return cached != null && cached.isAutoCommit();
     }
 
     /**
-     * Asks a session unless it is known.
+     * Queries the session's settings unless they are cached. Fails with a {@link StatementLogException} if
+     * {@code binlog_format} is {@code STATEMENT}.
      *
-     * @param session an object that stays the same for each borrower of the connection
-     * @param send sends a statement, and emits the texts in its first column
+     * @param send runs a statement on the session, and emits the first column of its rows
      */
-    public static Mono<?> meet(Object session, Function<String, Mono<List<String>>> send) {
-        return KNOWN.containsKey(session) ? Mono.empty() : ask(session, send);
+    public static Mono<?> loadSettings(Object session, Function<String, Mono<List<String>>> send) {
+        return CACHE.containsKey(session) ? Mono.empty() : querySettings(session, send);
     }
 
     /**
@@ -81,34 +86,35 @@ public final class MySqlSessions {
     public static Mono<Boolean> toAutoCommit(
             Object session, boolean isReportedOff, Function<String, Mono<List<String>>> send) {
         Mono<Boolean> isOff = isReportedOff
-                ? meet(session, send).thenReturn(true)
-                : ask(session, send).map(settings -> !settings.isAutoCommit());
+                ? loadSettings(session, send).thenReturn(true)
+                : querySettings(session, send).map(settings -> !settings.isAutoCommit());
         return isOff.delayUntil(off -> off ? Flux.fromIterable(TO_AUTO_COMMIT).concatMap(send) : Mono.empty());
     }
 
-    private static Mono<Settings> ask(Object session, Function<String, Mono<List<String>>> send) {
-        return send.apply(ASK).map(texts -> {
-            String[] parts = texts.get(0).split(" ", 3);
+    private static Mono<Settings> querySettings(Object session, Function<String, Mono<List<String>>> send) {
+        return send.apply(SETTINGS_QUERY).map(rows -> {
+            String[] parts = rows.get(0).split(" ", 3);
             if (parts[1].equals("1")) {
                 throw new StatementLogException();
             }
             Settings settings = new Settings(parts[0].equals("1"), MySqlAddress.parse(parts[2]));
-            KNOWN.put(session, settings);
+            CACHE.put(session, settings);
             return settings;
         });
     }
 
     /**
-     * Returns the address of a session, unless a proxy stands between that may give the session to another client.
+     * Returns the cached address if the client is connected directly. A different id in the handshake reveals a proxy,
+     * which may have given the session to another client.
      *
-     * @param handshakeSessionId the session id in the greeting of the connection
+     * @param handshakeSessionId the session id that the driver received when it connected
      */
     public static Optional<MySqlAddress> directAddress(Object session, long handshakeSessionId) {
         return firstAddress(session).filter(address -> address.session() == handshakeSessionId);
     }
 
-    /** Returns the address that a session had at its first use. A proxy may have given it to another client since. */
+    /** Returns the cached address. A proxy may since have given that session to another client. */
     public static Optional<MySqlAddress> firstAddress(Object session) {
-        return Optional.ofNullable(KNOWN.get(session)).map(Settings::address);
+        return Optional.ofNullable(CACHE.get(session)).map(Settings::address);
     }
 }

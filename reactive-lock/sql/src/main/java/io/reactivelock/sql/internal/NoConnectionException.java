@@ -2,7 +2,10 @@ package io.reactivelock.sql.internal;
 
 import org.jspecify.annotations.Nullable;
 
-/** A signal that a call got no connection, and sent nothing. The cause is the factory's error, or null on a timeout. */
+/**
+ * Signals that a call could not get a connection, and therefore sent nothing. The cause is the error of the pool or
+ * driver, or null after a timeout. The backends and guards translate this signal, so it has no stack trace.
+ */
 public final class NoConnectionException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 

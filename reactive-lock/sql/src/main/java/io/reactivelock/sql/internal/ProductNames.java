@@ -2,11 +2,14 @@ package io.reactivelock.sql.internal;
 
 import java.util.Locale;
 
-/** Recognises a database by the name in the metadata of JDBC or R2DBC. Needs neither on the class path. */
+/**
+ * Recognises a database by the product name in JDBC or R2DBC metadata, so that the guard can choose its dialect. This
+ * class is separate from the driver classes so that it loads without either API.
+ */
 public final class ProductNames {
     private ProductNames() {}
 
-    /** Tells whether the name stands for MySQL or MariaDB. */
+    /** Returns whether the name stands for MySQL or MariaDB. */
     public static boolean isMySql(String product) {
         String name = product.toLowerCase(Locale.ROOT);
         return name.contains("mysql") || name.contains("mariadb");

@@ -6,45 +6,49 @@ import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
 
-/** A {@link ConnectionTemplate} of R2DBC connections. */
+/**
+ * A {@link ConnectionTemplate} that borrows from an R2DBC {@code ConnectionFactory}, and can abort the connection of
+ * work that takes too long. {@link BackendConnections} and {@link SqlServerConnections} use it. Thread-safe.
+ */
 final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnection> {
-    private final ReplyTimeouts replies;
+    private final ReplyTimeouts closeTimeouts;
 
     /**
-     * @param connecting limits the wait for a connection, which then fails with a {@link NoConnectionException}
-     * @param replies limits the requests that close a connection
+     * @param acquireTimeouts limits the wait for a connection, which then fails with a {@link NoConnectionException}
+     * @param closeTimeouts limits the wait for a connection to close
      */
-    R2dbcConnectionTemplate(ConnectionFactory pool, ReplyTimeouts connecting, ReplyTimeouts replies) {
+    R2dbcConnectionTemplate(ConnectionFactory pool, ReplyTimeouts acquireTimeouts, ReplyTimeouts closeTimeouts) {
         super(
-                // Mono.from would cancel a Flux at its first value, and r2dbc-pool would take the connection back.
+                // Mono.from cancels a Flux after one value, and r2dbc-pool 1.0.2 then takes the connection back.
                 Mono.<Connection>defer(() -> Mono.fromDirect(pool.create()))
-                        .map(connection -> new BorrowedConnection(connection, replies)),
-                connecting);
-        this.replies = replies;
+                        .map(connection -> new BorrowedConnection(connection, closeTimeouts)),
+                acquireTimeouts);
+        this.closeTimeouts = closeTimeouts;
     }
 
     /**
-     * Lends a connection with one deadline for the wait, and another for the work. Work that misses its deadline loses
-     * its connection, and the call fails with a {@code TimeoutException}.
+     * Runs work on a borrowed connection. The work gets as much time as the wait for the connection. If it takes
+     * longer, its connection is aborted and the call fails with a {@code TimeoutException}.
+     */
+    <T> Mono<T> withDeadline(Function<BorrowedConnection, Mono<T>> work) {
+        return withConnection(work, timedOut -> PooledConnections.abort(timedOut.connection(), closeTimeouts));
+    }
+
+    /**
+     * Like {@link #withDeadline(Function)}, with two callbacks for a timeout. Neither may fail.
      *
-     * @param interrupt ends the statement of that connection on the server; must not fail
+     * @param beforeAbort inspects the connection while its socket is still open; must be quick
+     * @param afterAbort stops the statement on the server, before the pool may replace the connection
      */
-    <T> Mono<T> lendWithDeadline(
-            Function<BorrowedConnection, Mono<T>> work, Function<Connection, Mono<Void>> interrupt) {
-        return lendWithDeadline(work, silent -> Mono.empty(), interrupt);
-    }
-
-    /**
-     * @param examine looks at the connection before it is closed; must be brief, and must not fail
-     */
-    <T> Mono<T> lendWithDeadline(
+    <T> Mono<T> withDeadline(
             Function<BorrowedConnection, Mono<T>> work,
-            Function<Connection, Mono<Void>> examine,
-            Function<Connection, Mono<Void>> interrupt) {
+            Function<Connection, Mono<Void>> beforeAbort,
+            Function<Connection, Mono<Void>> afterAbort) {
         return withConnection(
                 work,
-                silent -> examine.apply(silent.connection())
-                        .then(PooledConnections.abort(silent.connection(), replies))
-                        .then(Mono.defer(() -> interrupt.apply(silent.connection()))));
+                timedOut -> beforeAbort
+                        .apply(timedOut.connection())
+                        .then(PooledConnections.abort(timedOut.connection(), closeTimeouts))
+                        .then(Mono.defer(() -> afterAbort.apply(timedOut.connection()))));
     }
 }

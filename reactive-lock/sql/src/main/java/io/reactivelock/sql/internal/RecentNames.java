@@ -3,10 +3,11 @@ package io.reactivelock.sql.internal;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * A lossy set of lock names, from which a backend guesses the cheapest statement for a lock. Thread-safe.
+ * A lossy set of recently used lock names. The PostgreSQL and MySQL backends use it to guess the state of a lock's row,
+ * and so to try the cheapest statement first. Thread-safe.
  *
- * <p>The server checks every grant, so a wrong guess only costs time. The table therefore keeps hash codes in 64 KB,
- * and a new name replaces an older name in the same slot.
+ * <p>The server checks every grant, so a wrong guess only costs time. The set therefore keeps only hash codes, in 64
+ * KB, and a new name replaces an older name in the same slot.
  */
 public final class RecentNames {
     private static final int SLOT_BITS = 14;

@@ -13,20 +13,24 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * One shared timer for waits of equal length, because a timer per wait would wake a thread for each. The waits form a
- * list in the order of their deadlines. An answered wait leaves the list at once, so a slow reply retains no later
- * wait.
+ * A timer that many timeouts of the same length share. The SQL backends and guards use it for connections and replies,
+ * because a scheduled task for each call would wake a thread each time.
+ *
+ * <p>Pending {@link Wait}s form a linked list in deadline order, and one task is scheduled for the oldest. A wait is
+ * unlinked as soon as it ends, so a slow reply keeps no later waits in memory. This class is thread-safe. Timeouts fire
+ * on {@code Schedulers.parallel()}, outside the monitor.
  */
 public final class ReplyTimeouts {
     private final Duration length;
     private volatile Scheduler scheduler = Schedulers.parallel();
 
     /** The sentinel of the circular list. This object's monitor guards the fields of all waits. */
-    private final Wait ends = new Wait() {
+    private final Wait sentinel = new Wait() {
         @Override
         protected void expired() {}
     };
 
+    /** Whether {@link #expireOverdue} is scheduled or running. */
     private boolean armed;
 
     public ReplyTimeouts(Duration length) {
@@ -41,14 +45,16 @@ public final class ReplyTimeouts {
         return limitOnly(source.onErrorStop());
     }
 
-    /** Like {@link #limit}, for a source that ignores {@code onErrorContinue} by itself. The Context is not copied. */
+    /**
+     * Like {@link #limit}, but saves a copy of the Context for a source that already ignores {@code onErrorContinue}.
+     */
     public <T> Mono<T> limitOnly(Mono<T> source) {
-        return new ReplyLimit<>(source, this);
+        return new MonoReplyTimeout<>(source, this);
     }
 
     /**
-     * Starts an activity after this timer's length, unless it is disposed of before. A task that most calls never need,
-     * such as a keep-alive, then gets its own timer only in a slow call.
+     * Starts a task when the timeout elapses, unless the result has been disposed. A task that most calls never need,
+     * such as a keep-alive, then gets its own timer only in a slow call. Disposing the result also stops the task.
      */
     public Disposable startLater(Supplier<Disposable> start) {
         Disposable.Swap started = Disposables.swap();
@@ -78,7 +84,7 @@ public final class ReplyTimeouts {
         }
     }
 
-    /** Ends a wait, and returns whether this call ended it. The deadline competes with all other callers. */
+    /** Ends a wait. Returns false if it has already expired or ended, so exactly one caller decides the outcome. */
     public synchronized boolean end(Wait wait) {
         boolean first = !wait.ended;
         wait.ended = true;
@@ -91,24 +97,24 @@ public final class ReplyTimeouts {
     }
 
     private void arm(long nanos) {
-        scheduler.schedule(this::sweep, nanos, TimeUnit.NANOSECONDS);
+        scheduler.schedule(this::expireOverdue, nanos, TimeUnit.NANOSECONDS);
     }
 
-    private void sweep() {
+    private void expireOverdue() {
         long now = now();
         try {
-            for (Wait over = takeOver(now); over != null; over = takeOver(now)) {
-                over.expired();
+            for (Wait wait = pollExpired(now); wait != null; wait = pollExpired(now)) {
+                wait.expired();
             }
         } finally { // an exception from one subscriber must not stop the other timeouts
-            long next = nextAfter(now);
+            long next = nanosUntilNextDeadline(now);
             if (next >= 0) {
                 arm(next);
             }
         }
     }
 
-    /** Returns whether the caller must arm the timer. */
+    /** Adds a wait to the list, and returns whether the caller must arm the timer. */
     private synchronized boolean append(Wait wait) {
         if (wait.ended) {
             return false;
@@ -116,47 +122,50 @@ public final class ReplyTimeouts {
         if (scheduler.isDisposed()) {
             replaceScheduler();
         }
-        wait.due = now() + length.toNanos();
-        wait.linkBetween(ends.previous, ends);
+        wait.deadline = now() + length.toNanos();
+        wait.linkBetween(sentinel.previous, sentinel);
         boolean arm = !armed;
         armed = true;
         return arm;
     }
 
-    /** Restarts all waits on the current scheduler. A disposed one has dropped its sweep, and may have another clock. */
+    /**
+     * Restarts all waits on the current scheduler. The disposed one has dropped its task, and may have had a different
+     * clock.
+     */
     private void replaceScheduler() {
         scheduler = Schedulers.parallel();
         armed = false;
-        for (Wait wait = ends.next; wait != ends; wait = wait.next) {
-            wait.due = now() + length.toNanos();
+        for (Wait wait = sentinel.next; wait != sentinel; wait = wait.next) {
+            wait.deadline = now() + length.toNanos();
         }
     }
 
-    private synchronized @Nullable Wait takeOver(long now) {
-        Wait oldest = ends.next;
-        return oldest != ends && oldest.due - now <= 0 && end(oldest) ? oldest : null;
+    private synchronized @Nullable Wait pollExpired(long now) {
+        Wait oldest = sentinel.next;
+        return oldest != sentinel && oldest.deadline - now <= 0 && end(oldest) ? oldest : null;
     }
 
     /** Returns the time until the next deadline, or disarms the timer and returns -1 if the list is empty. */
-    private synchronized long nextAfter(long now) {
-        armed = ends.next != ends;
-        return armed ? Math.max(0, ends.next.due - now) : -1;
+    private synchronized long nanosUntilNextDeadline(long now) {
+        armed = sentinel.next != sentinel;
+        return armed ? Math.max(0, sentinel.next.deadline - now) : -1;
     }
 
     /** Returns the number of waits, for tests. */
     synchronized int size() {
         int size = 0;
-        for (Wait wait = ends.next; wait != ends; wait = wait.next) {
+        for (Wait wait = sentinel.next; wait != sentinel; wait = wait.next) {
             size++;
         }
         return size;
     }
 
-    /** A node of the list. A wait outside the list links to itself. */
+    /** One pending timeout, which cannot be reused. It is a node of the list, and links to itself while outside it. */
     public abstract static class Wait {
         private Wait previous = this;
         private Wait next = this;
-        private long due;
+        private long deadline;
         private boolean ended;
 
         /** Runs at the deadline, unless the wait has ended before. */

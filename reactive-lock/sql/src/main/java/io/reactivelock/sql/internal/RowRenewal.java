@@ -10,16 +10,18 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Renews the leases in one table, so that a row which another session has locked ends no other lease. Thread-safe. (B8)
+ * Renews a batch of leases for the PostgreSQL and MySQL backends, so that one row which another session has locked
+ * cannot make the other leases expire. Subclasses supply the SQL. Thread-safe. (B8)
  *
- * <p>A batch runs on the dedicated connection, and skips locked rows. The row of a contended lock may hardly ever be
- * free, so a skipped lease then waits for its row on a pooled connection. Only one lease waits at a time, because
- * locked rows must not use up the pool. The client repeats the other renewals.
+ * <p>The batch runs on the dedicated connection and skips locked rows. The row of a contended lock may hardly ever be
+ * free, so each skipped lease then waits for its row on a pooled connection. Only one lease waits at a time, so that
+ * locked rows cannot exhaust the pool. Meanwhile the skipped leases of other batches fail with a transient error, and
+ * the lock client retries them.
  */
 public abstract class RowRenewal {
     private final AtomicBoolean isWaiting = new AtomicBoolean();
 
-    /** The state in which a batch has left the row of a lease. */
+    /** What a batch did with one lease. {@code SKIPPED} means that another session had locked its row. */
     public enum Outcome {
         RENEWED,
         LOST,
@@ -29,11 +31,11 @@ public abstract class RowRenewal {
     /** The outcome of one renewal in a batch. */
     public record Reply(Renewal due, Outcome outcome) {}
 
-    /** Renews at least one lease on the dedicated connection, and waits for no row. Emits a reply for each. */
-    protected abstract Flux<Reply> skippingLockedRows(List<Renewal> renewals);
+    /** Renews a non-empty batch on the dedicated connection without waiting for row locks. Emits a reply per lease. */
+    protected abstract Flux<Reply> renewUnlockedRows(List<Renewal> renewals);
 
-    /** Renews one lease on the pool, and emits whether it was running. */
-    protected abstract Mono<Boolean> waitingForItsRow(Renewal due);
+    /** Renews one lease on a pooled connection, waiting for its row lock. Emits false if the lease is lost. */
+    protected abstract Mono<Boolean> renewLockedRow(Renewal due);
 
     public final Flux<RenewalResult> renew(List<Renewal> renewals) {
         if (renewals.isEmpty()) {
@@ -41,7 +43,7 @@ public abstract class RowRenewal {
         }
         return Flux.defer(() -> {
                     List<Renewal> skipped = new ArrayList<>();
-                    return skippingLockedRows(renewals)
+                    return renewUnlockedRows(renewals)
                             .<RenewalResult>handle((reply, results) -> {
                                 if (reply.outcome() == Outcome.SKIPPED) {
                                     skipped.add(reply.due());
@@ -49,12 +51,12 @@ public abstract class RowRenewal {
                                     results.next(result(reply.due(), reply.outcome() == Outcome.RENEWED));
                                 }
                             })
-                            .concatWith(Flux.defer(() -> skipped.isEmpty() ? Flux.empty() : oneByOne(skipped)));
+                            .concatWith(Flux.defer(() -> skipped.isEmpty() ? Flux.empty() : renewSkipped(skipped)));
                 })
                 .onErrorStop();
     }
 
-    private Flux<RenewalResult> oneByOne(List<Renewal> skipped) {
+    private Flux<RenewalResult> renewSkipped(List<Renewal> skipped) {
         if (!isWaiting.compareAndSet(false, true)) {
             return Flux.error(new LockBackendException(
                     skipped.get(0).name(),
@@ -66,7 +68,7 @@ public abstract class RowRenewal {
         return Flux.using(
                 () -> skipped,
                 all -> Flux.fromIterable(all)
-                        .concatMap(due -> waitingForItsRow(due).map(wasRunning -> result(due, wasRunning))),
+                        .concatMap(due -> renewLockedRow(due).map(isRenewed -> result(due, isRenewed))),
                 all -> isWaiting.set(false));
     }
 

@@ -4,16 +4,23 @@ import java.util.concurrent.atomic.AtomicReference;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
-/** A queue of steps that run one after another. Thread-safe. */
+/**
+ * Runs {@code Mono}s one at a time in subscription order, without blocking. It serialises the statements on a
+ * {@link DedicatedConnection}, and the interrupts of abandoned statements. This class is thread-safe. A task that had
+ * to wait starts on the thread that finished its predecessor.
+ */
 public final class SerialQueue {
-    private final AtomicReference<Mono<Void>> last = new AtomicReference<>(Mono.empty());
+    private final AtomicReference<Mono<Void>> tail = new AtomicReference<>(Mono.empty());
 
-    /** Subscribes to the step after all earlier ones have ended. A cancel gives up its place. */
-    public <T> Mono<T> enqueue(Mono<T> step) {
+    /**
+     * Subscribes to the task after all earlier tasks have terminated. If a waiting task is cancelled, it never runs,
+     * and its successors still wait for the earlier tasks.
+     */
+    public <T> Mono<T> enqueue(Mono<T> task) {
         return Mono.defer(() -> {
-            Sinks.Empty<Void> turn = Sinks.empty();
-            Mono<Void> earlier = last.getAndSet(turn.asMono());
-            return earlier.then(step).doFinally(end -> earlier.subscribe(null, null, turn::tryEmitEmpty));
+            Sinks.Empty<Void> done = Sinks.empty();
+            Mono<Void> previous = tail.getAndSet(done.asMono());
+            return previous.then(task).doFinally(end -> previous.subscribe(null, null, done::tryEmitEmpty));
         });
     }
 }

@@ -9,7 +9,11 @@ import java.time.Duration;
 import java.util.Optional;
 import reactor.core.publisher.Mono;
 
-/** The permits of a lock backend for SQL. They share its connections, its guarantees and its clean-up. */
+/**
+ * The base class for the semaphore backends of PostgreSQL and MySQL. A subclass implements acquiring, renewing and
+ * releasing permits. Guarantees, health checks and cleanup come from the backend for exclusive locks, whose connections
+ * it shares. The lock client calls it from any thread.
+ */
 public abstract class SqlPermits implements LockBackend, WaitQueue {
     private final LockBackend locks;
 
@@ -17,6 +21,7 @@ public abstract class SqlPermits implements LockBackend, WaitQueue {
         this.locks = locks;
     }
 
+    /** Removes a waiter from the queue, which the release statement does too. */
     @Override
     public final Mono<Void> leave(String name, Holder holder) {
         return release(name, holder).then();
@@ -27,7 +32,9 @@ public abstract class SqlPermits implements LockBackend, WaitQueue {
         return Optional.of(this);
     }
 
-    /** A prefix selects only exclusive locks. */
+    /**
+     * Runs the lock backend's cleanup. With a prefix it does nothing, because a prefix selects only exclusive locks.
+     */
     @Override
     public final Mono<Boolean> forgetUnused(String prefix, Duration unused) {
         return prefix.isEmpty() ? locks.forgetUnused(prefix, unused) : Mono.just(false);

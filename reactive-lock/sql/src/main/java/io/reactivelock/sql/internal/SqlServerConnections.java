@@ -17,11 +17,11 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A runner of SQL Server statements that bounds all waits and removes broken connections from the pool. Thread-safe.
- * (G10)
+ * Runs the statements of the SQL Server lock backend and guard on an R2DBC pool. It limits the waits for a connection,
+ * a row lock and a reply, and evicts broken connections. This class is thread-safe and does not block. (G10)
  */
 public final class SqlServerConnections {
-    private final R2dbcConnectionTemplate lender;
+    private final R2dbcConnectionTemplate template;
     private final ReplyTimeouts timeouts;
     private final Duration lockTimeout;
     private final Duration connectTimeout;
@@ -31,28 +31,34 @@ public final class SqlServerConnections {
         this.lockTimeout = lockTimeout;
         this.connectTimeout = connectTimeout;
         this.timeouts = new ReplyTimeouts(replyTimeout);
-        this.lender = new R2dbcConnectionTemplate(
+        this.template = new R2dbcConnectionTemplate(
                 Objects.requireNonNull(pool, "pool"), new ReplyTimeouts(connectTimeout), timeouts);
     }
 
-    /** Lends a connection. A cancel discards it, because a statement or a transaction may still be open. */
+    /**
+     * Runs work on a borrowed connection. A cancellation discards the connection, because a statement or a transaction
+     * may still be open.
+     */
     public <T> Mono<T> use(Function<Connection, Mono<T>> work) {
-        return lender.withConnection(
+        return template.withConnection(
                         borrowed -> borrowed.unlessCancelled(Mono.defer(() -> work.apply(borrowed.connection())))
                                 .doOnError(
                                         e -> borrowed.isCancelled() || SqlServerFailure.endsConnection(e),
                                         e -> borrowed.markUnusable()))
-                .onErrorMap(NoConnectionException.class, this::ofConnecting);
+                .onErrorMap(NoConnectionException.class, this::translateConnectError);
     }
 
-    private Throwable ofConnecting(NoConnectionException failure) {
+    private Throwable translateConnectError(NoConnectionException failure) {
         Throwable cause = failure.getCause();
         return cause == null
                 ? new R2dbcTimeoutException("no connection within " + Texts.duration(connectTimeout))
                 : cause;
     }
 
-    /** Runs a statement with parameters. The driver sends it by {@code sp_executesql}, which undoes the {@code SET}. */
+    /**
+     * Runs a statement with parameters under the lock timeout. The setting does not outlast the statement, because the
+     * driver sends both through {@code sp_executesql}.
+     */
     public <T> Flux<T> send(String sql, UnaryOperator<Statement> bind, Function<Row, T> read) {
         String bounded = "SET LOCK_TIMEOUT " + lockTimeout.toMillis() + ";\n" + sql;
         return use(connection -> rows(connection, bounded, bind, read)).flatMapIterable(rows -> rows);
@@ -70,7 +76,8 @@ public final class SqlServerConnections {
     }
 
     /**
-     * Reads a reply to its end, because the server sends the rows of {@code OUTPUT} even if the statement then fails.
+     * Runs a statement on the given connection, and emits its rows once the whole reply has arrived. The server sends
+     * the rows of an {@code OUTPUT} clause even if the statement then fails.
      */
     public <T> Mono<List<T>> rows(
             Connection connection, String sql, UnaryOperator<Statement> bind, Function<Row, T> read) {
@@ -85,7 +92,7 @@ public final class SqlServerConnections {
                         e -> new R2dbcTimeoutException("no reply within " + Texts.duration(timeouts.length()), e));
     }
 
-    /** Ends the session, so the server rolls back its transaction. The pool drops the connection on its return. */
+    /** Closes the physical connection, so that the server rolls back its transaction and the pool evicts it. */
     public Mono<Void> abort(Connection connection) {
         return PooledConnections.abort(connection, timeouts);
     }

@@ -6,8 +6,11 @@ import io.r2dbc.spi.R2dbcTransientException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The kind of a SQL Server error, by its number. The driver classifies by severity, and reports a failover as a denied
- * permission.
+ * Classifies SQL Server errors, so that the lock backend and the guard know whether a statement may have taken effect,
+ * and whether its connection is still usable.
+ *
+ * <p>The error number takes precedence over the exception class, because r2dbc-mssql 1.0.7 chooses that class by
+ * severity, and so reports a failover as a denied permission.
  */
 public enum SqlServerFailure {
     /** The statement had no effect, and fails until something is repaired. */
@@ -16,7 +19,7 @@ public enum SqlServerFailure {
     TRANSIENT,
     /** The statement had no effect, because this server does not serve the database for writing. */
     NOT_PRIMARY,
-    /** The reply is missing, or the server ended the session. The statement may have committed. */
+    /** The reply is missing, or the server terminated the session. The statement may have committed. */
     UNKNOWN;
 
     private static final int LOCK_TIMEOUT = 1222;
@@ -46,6 +49,7 @@ public enum SqlServerFailure {
         return failure instanceof R2dbcTransientException ? TRANSIENT : PERMANENT;
     }
 
+    /** Returns whether the connection must be replaced after this failure. */
     public static boolean endsConnection(Throwable failure) {
         return failure instanceof R2dbcException && (of(failure) == NOT_PRIMARY || of(failure) == UNKNOWN);
     }
@@ -63,6 +67,6 @@ public enum SqlServerFailure {
     }
 
     private static int number(Throwable failure) {
-        return failure instanceof R2dbcException answer ? answer.getErrorCode() : 0;
+        return failure instanceof R2dbcException driverError ? driverError.getErrorCode() : 0;
     }
 }

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Conversions of parameters, columns and scripts that do not depend on the database. */
+/** Stateless helpers with which the SQL lock backends bind parameters, read columns and load their scripts. */
 public final class SqlValues {
     private SqlValues() {}
 
@@ -54,12 +54,15 @@ public final class SqlValues {
 
     /** Returns the beginning of a driver's message, for the backend's own message. */
     public static String quote(Throwable error) {
-        String said = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
-        return Texts.excerpt(said);
+        String message = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
+        return Texts.excerpt(message);
     }
 
-    /** Appends a byte that no text in UTF-8 has, so the result sorts after all names of the prefix. */
-    public static byte[] aboveAllWith(String prefix) {
+    /**
+     * Returns an upper bound for a range scan over all names with the prefix. It appends the byte {@code 0xFF}, which
+     * never occurs in UTF-8.
+     */
+    public static byte[] prefixUpperBound(String prefix) {
         byte[] lowest = prefix.getBytes(UTF_8);
         byte[] above = Arrays.copyOf(lowest, lowest.length + 1);
         above[lowest.length] = (byte) 0xff;

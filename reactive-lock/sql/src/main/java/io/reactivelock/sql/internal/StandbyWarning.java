@@ -2,15 +2,20 @@ package io.reactivelock.sql.internal;
 
 import org.jspecify.annotations.Nullable;
 
-/** PostgreSQL's warning that a commit has stopped waiting for its synchronous standby. (E10) */
+/**
+ * Recognises PostgreSQL's warning that a commit has stopped waiting for its synchronous standby. Such a commit succeeds
+ * locally but can be lost in a failover, so the lock backend and the guard must not report success. (E10)
+ */
 public final class StandbyWarning {
     private StandbyWarning() {}
 
     /**
-     * The server's routine identifies the warning, because triggers and vacuum share its SQLSTATE and the text is
-     * localised. A warning without a routine counts, to be safe.
+     * Returns whether a notice is that warning. The routine decides, because triggers and vacuum use the same SQLSTATE
+     * and the message is localised. To be safe, a warning without a routine matches too.
+     *
+     * @param routine the function in the server's source code that raised the notice, if the driver exposes it
      */
-    public static boolean matches(@Nullable String state, @Nullable String routine) {
-        return "01000".equals(state) && (routine == null || routine.equals("SyncRepWaitForLSN"));
+    public static boolean matches(@Nullable String sqlState, @Nullable String routine) {
+        return "01000".equals(sqlState) && (routine == null || routine.equals("SyncRepWaitForLSN"));
     }
 }

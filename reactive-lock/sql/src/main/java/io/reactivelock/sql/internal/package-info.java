@@ -1,7 +1,21 @@
 /**
- * Connection handling that the SQL backends and guards share: loans, reply timeouts and the reading of errors. The
- * package {@code pools} knows the JDBC pools, and {@code drivers} the parts of drivers that have no standard method.
- * This package is not API: it changes without notice.
+ * Connection handling that the SQL lock backends and guards share. This package is not API: it changes without notice.
+ * Marks such as (G7) name rules in {@code docs/spec.md}.
+ *
+ * <p>A call of the PostgreSQL or MySQL lock backend takes this path:
+ *
+ * <ol>
+ *   <li>The backend passes a {@code BackendCall} to {@code BackendConnections}, which chooses the application's pool or
+ *       the {@code DedicatedConnection}.
+ *   <li>{@code ConnectionTemplate} borrows a pooled connection, and releases it even if the subscriber cancels. The
+ *       guards use this class too.
+ *   <li>{@code ReplyTimeouts} limits the waits for the connection and for the reply.
+ *   <li>After a timeout, the connection is aborted and its statement is interrupted on the server. If packets were
+ *       lost, {@code IdleConnectionValidator} checks the rest of the pool.
+ * </ol>
+ *
+ * <p>The subpackage {@code pools} has the code for specific JDBC pools, and {@code drivers} the code for specific
+ * drivers.
  */
 @NullMarked
 package io.reactivelock.sql.internal;

@@ -18,10 +18,10 @@ class IdleConnectionValidatorTest {
 
     @Test
     void testsSilentConnectionsSideBySideUntilOneAnswers() { // G14
-        IdleConnectionValidator doubts = new IdleConnectionValidator(
+        IdleConnectionValidator validator = new IdleConnectionValidator(
                 borrowed -> (tests.incrementAndGet() <= 9 ? Mono.never() : Mono.just("answer")).doFirst(borrowed));
 
-        doubts.start();
+        validator.start();
         time.advanceTimeBy(Duration.ofSeconds(1));
         assertThat(tests).hasValue(10);
         time.advanceTimeBy(Duration.ofMinutes(1));
@@ -43,11 +43,11 @@ class IdleConnectionValidatorTest {
 
     @Test
     void addsOnlyOneWaiterToAnExhaustedPool() { // G14
-        IdleConnectionValidator doubts =
+        IdleConnectionValidator validator =
                 new IdleConnectionValidator(borrowed -> Mono.never().doFirst(tests::incrementAndGet));
 
-        doubts.start();
-        doubts.start();
+        validator.start();
+        validator.start();
         time.advanceTimeBy(Duration.ofMinutes(1));
 
         assertThat(tests).hasValue(1);

@@ -31,7 +31,7 @@ class R2dbcConnectionTemplateTest {
     private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();
     private final ReplyTimeouts timeouts = new ReplyTimeouts(LIMIT);
     private final Sinks.One<Connection> grant = Sinks.one();
-    private final R2dbcConnectionTemplate lender =
+    private final R2dbcConnectionTemplate template =
             new R2dbcConnectionTemplate(new Factory(grant.asMono()), timeouts, timeouts);
     private final Sinks.One<String> reply = Sinks.one();
     private final Sinks.Empty<Void> returned = Sinks.empty();
@@ -49,14 +49,12 @@ class R2dbcConnectionTemplateTest {
         Factory factory = new Factory(Mono.just(unpooled(() -> closers.add(Thread.currentThread()))));
 
         new R2dbcConnectionTemplate(factory, patient, patient)
-                .lendWithDeadline(
-                        borrowed -> {
-                            if (outcome.equals("unusable")) {
-                                borrowed.markUnusable();
-                            }
-                            return outcome.equals("error") ? Mono.error(new IllegalStateException()) : Mono.just(1);
-                        },
-                        closed -> Mono.empty())
+                .withDeadline(borrowed -> {
+                    if (outcome.equals("unusable")) {
+                        borrowed.markUnusable();
+                    }
+                    return outcome.equals("error") ? Mono.error(new IllegalStateException()) : Mono.just(1);
+                })
                 .onErrorComplete(IllegalStateException.class)
                 .block(PATIENCE);
 
@@ -66,10 +64,10 @@ class R2dbcConnectionTemplateTest {
     @Test
     @DisplayName("G7: a connection that arrives after a cancel or a timeout goes back unused")
     void returnsLateConnections() {
-        lender.withConnection(borrowed -> Mono.just(events.add("work")))
+        template.withConnection(borrowed -> Mono.just(events.add("work")))
                 .subscribe()
                 .dispose();
-        StepVerifier.create(lender.withConnection(borrowed -> Mono.just(events.add("work"))))
+        StepVerifier.create(template.withConnection(borrowed -> Mono.just(events.add("work"))))
                 .then(() -> time.advanceTimeBy(LIMIT))
                 .expectErrorMatches(e -> e instanceof NoConnectionException && e.getCause() == null)
                 .verify(PATIENCE);
@@ -86,7 +84,7 @@ class R2dbcConnectionTemplateTest {
     void dropsNoErrorAfterACancel() {
         Hooks.onErrorDropped(events::add);
         grant.tryEmitValue(pooled);
-        lender.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
+        template.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
 
         reply.tryEmitError(new IllegalStateException("the statement was interrupted"));
 
@@ -99,7 +97,7 @@ class R2dbcConnectionTemplateTest {
     void reportsAnEmptyFactory() {
         grant.tryEmitEmpty();
 
-        StepVerifier.create(lender.withConnection(borrowed -> reply.asMono()))
+        StepVerifier.create(template.withConnection(borrowed -> reply.asMono()))
                 .expectErrorMatches(e -> e instanceof NoConnectionException && e.getCause() != null)
                 .verify(PATIENCE);
     }
@@ -108,7 +106,7 @@ class R2dbcConnectionTemplateTest {
     @DisplayName("work without a deadline outlasts the timeout, and its result follows the return")
     void workWithoutADeadlineOutlastsTheTimeout() {
         grant.tryEmitValue(pooled);
-        lender.withConnection(borrowed -> reply.asMono()).subscribe(events::add, events::add);
+        template.withConnection(borrowed -> reply.asMono()).subscribe(events::add, events::add);
         time.advanceTimeBy(LIMIT.multipliedBy(2));
 
         reply.tryEmitValue("rows");
@@ -120,7 +118,7 @@ class R2dbcConnectionTemplateTest {
     @Test
     @DisplayName("G10, G15: the work has its whole time after a long wait, and then loses its silent connection")
     void startsTheDeadlineWithTheWork() {
-        StepVerifier.create(lender.lendWithDeadline(borrowed -> reply.asMono(), closed -> Mono.empty()))
+        StepVerifier.create(template.withDeadline(borrowed -> reply.asMono()))
                 .then(() -> time.advanceTimeBy(LIMIT.minusSeconds(1)))
                 .then(() -> grant.tryEmitValue(pooled))
                 .then(() -> time.advanceTimeBy(LIMIT.minusSeconds(1)))
@@ -138,9 +136,7 @@ class R2dbcConnectionTemplateTest {
     @DisplayName("G10: a cancel leaves the statement running, and the deadline still closes its connection")
     void keepsTheDeadlineAfterACancel() {
         grant.tryEmitValue(pooled);
-        lender.lendWithDeadline(borrowed -> reply.asMono(), closed -> Mono.empty())
-                .subscribe()
-                .dispose();
+        template.withDeadline(borrowed -> reply.asMono()).subscribe().dispose();
         assertThat(reply.currentSubscriberCount()).isOne();
         assertThat(events).isEmpty();
 
@@ -152,8 +148,7 @@ class R2dbcConnectionTemplateTest {
     @DisplayName("a deadline during the return neither closes the connection nor hides the result")
     void sparesAReturnedConnection() {
         grant.tryEmitValue(pooled);
-        lender.lendWithDeadline(borrowed -> reply.asMono(), closed -> Mono.empty())
-                .subscribe(events::add, events::add);
+        template.withDeadline(borrowed -> reply.asMono()).subscribe(events::add, events::add);
         time.advanceTimeBy(LIMIT.minusSeconds(1));
         reply.tryEmitValue("rows");
 
@@ -167,7 +162,7 @@ class R2dbcConnectionTemplateTest {
     @DisplayName("a return that hangs delays the result by the timeout, and is not cancelled")
     void limitsTheReturn() {
         grant.tryEmitValue(pooled);
-        lender.withConnection(borrowed -> Mono.just("rows")).subscribe(events::add, events::add);
+        template.withConnection(borrowed -> Mono.just("rows")).subscribe(events::add, events::add);
 
         time.advanceTimeBy(LIMIT);
 
@@ -215,7 +210,7 @@ class R2dbcConnectionTemplateTest {
 
     private record Call(Mono<List<String>> rows) implements BackendCall<String> {
         @Override
-        public String what() {
+        public String lockName() {
             return NO_LOCK;
         }
 
@@ -236,7 +231,7 @@ class R2dbcConnectionTemplateTest {
         }
 
         @Override
-        protected Throwable translate(String what, Throwable error) {
+        protected Throwable translate(String lockName, Throwable error) {
             return error;
         }
 

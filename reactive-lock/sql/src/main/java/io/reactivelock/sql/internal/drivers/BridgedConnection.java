@@ -5,26 +5,32 @@ import java.util.Optional;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A connection of a JDBC driver, with the operations that the backends otherwise take from an R2DBC driver. */
+/**
+ * A JDBC connection that is adapted to R2DBC, so that the lock backends can run on a {@code DataSource}. The module
+ * {@code reactive-lock-jdbc} implements it. This package calls these methods, from any thread, where it would otherwise
+ * use the internals of an R2DBC driver.
+ */
 public interface BridgedConnection extends Connection {
-    /** Returns the session id in the server's greeting, or -1. */
+    /** Returns the session id that the server sent in the handshake, or -1 if it is unknown. */
     long handshakeSessionId();
 
-    /** Returns the socket, if the driver shows it. */
+    /** Returns the socket, if the driver exposes it. */
     Optional<DriverSocket> wire();
 
-    /** Makes {@link #close()} evict the session from its pool. Otherwise it returns there with its own settings. */
+    /** Makes {@link #close()} evict the connection. Otherwise it returns to its pool with its original settings. */
     void markUnusable();
 
     /** Interrupts the running statement on PostgreSQL, also after {@link #close()}. */
     Mono<Void> cancelRequest();
 
-    /** Returns the payloads on a channel of PostgreSQL until the connection ends, if the driver shows them. */
+    /**
+     * Returns the {@code NOTIFY} payloads of a PostgreSQL channel until the connection closes, if the driver has them.
+     */
     Optional<Flux<String>> notifications(String channel);
 
-    /** An error or a warning of such a connection. */
+    /** An error or warning that a bridged connection has received from the server. */
     interface Report {
-        /** Returns the function of PostgreSQL that raised the report, if the driver shows it. */
+        /** Returns the function of PostgreSQL that raised the report, if the driver exposes it. */
         Optional<String> routine();
     }
 }

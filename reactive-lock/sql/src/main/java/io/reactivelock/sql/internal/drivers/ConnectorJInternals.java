@@ -13,25 +13,28 @@ import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The internals of MySQL's Connector/J. With several hosts, it keeps its real connection behind a proxy. A pool may
- * unwrap that proxy, and then has the facade behind it.
+ * Reads the socket, session id and reconnect options of MySQL Connector/J 8.4 to 9.7 by reflection, for
+ * {@link JdbcDrivers}. Stateless.
+ *
+ * <p>With a multi-host URL, the driver hides the physical {@code ConnectionImpl} behind a dynamic proxy. A pool that
+ * unwraps this proxy holds a {@code MultiHostMySQLConnection} instead, so each method accepts all three forms.
  */
 final class ConnectorJInternals implements JdbcDriver {
-    private static final ForeignType CONNECTIONS = named("com.mysql.cj.jdbc.JdbcConnection");
+    private static final ForeignType CONNECTION_TYPE = named("com.mysql.cj.jdbc.JdbcConnection");
 
-    private static final ForeignType FACADES = named("com.mysql.cj.jdbc.ha.MultiHostMySQLConnection");
-    private static final ForeignMember FAILOVER = method(FACADES, "getThisAsProxy");
+    private static final ForeignType MULTI_HOST_TYPE = named("com.mysql.cj.jdbc.ha.MultiHostMySQLConnection");
+    private static final ForeignMember FAILOVER_PROXY = method(MULTI_HOST_TYPE, "getThisAsProxy");
     private static final ForeignMember CURRENT =
             field(named("com.mysql.cj.jdbc.ha.MultiHostConnectionProxy"), "currentConnection");
 
-    private static final ForeignType REAL = named("com.mysql.cj.jdbc.ConnectionImpl");
-    private static final ForeignMember ID = method(REAL, "getId");
-    private static final ForeignMember HAS_PROXY = method(REAL, "isProxySet");
-    private static final ForeignMember RECONNECTS = field(REAL, "autoReconnect");
-    private static final ForeignMember RECONNECTS_IN_POOLS = field(REAL, "autoReconnectForPools");
+    private static final ForeignType PHYSICAL_TYPE = named("com.mysql.cj.jdbc.ConnectionImpl");
+    private static final ForeignMember ID = method(PHYSICAL_TYPE, "getId");
+    private static final ForeignMember HAS_PROXY = method(PHYSICAL_TYPE, "isProxySet");
+    private static final ForeignMember AUTO_RECONNECT = field(PHYSICAL_TYPE, "autoReconnect");
+    private static final ForeignMember AUTO_RECONNECT_FOR_POOLS = field(PHYSICAL_TYPE, "autoReconnectForPools");
     private static final ForeignMember VALUE = field(named("com.mysql.cj.conf.AbstractRuntimeProperty"), "value");
 
-    private static final ForeignMember SESSION = field(REAL, "session");
+    private static final ForeignMember SESSION = field(PHYSICAL_TYPE, "session");
     private static final ForeignMember PROTOCOL = field(named("com.mysql.cj.CoreSession"), "protocol");
     private static final ForeignMember TRANSPORT =
             field(named("com.mysql.cj.protocol.AbstractProtocol"), "socketConnection");
@@ -39,27 +42,29 @@ final class ConnectorJInternals implements JdbcDriver {
             field(named("com.mysql.cj.protocol.AbstractSocketConnection"), "mysqlSocket");
 
     @Override
-    public ForeignType connections() {
-        return CONNECTIONS;
+    public ForeignType connectionType() {
+        return CONNECTION_TYPE;
     }
 
     @Override
-    public @Nullable Socket socket(Connection own) throws ReflectiveOperationException {
-        return (Socket) SOCKET.of(TRANSPORT.of(PROTOCOL.of(SESSION.of(real(own)))));
+    public @Nullable Socket socket(Connection connection) throws ReflectiveOperationException {
+        return (Socket) SOCKET.of(TRANSPORT.of(PROTOCOL.of(SESSION.of(physicalConnection(connection)))));
     }
 
     @Override
-    public @Nullable Number handshakeSessionId(Connection own) throws ReflectiveOperationException {
-        return (Number) ID.of(real(own));
+    public @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        return (Number) ID.of(physicalConnection(connection));
     }
 
-    private static @Nullable Object real(@Nullable Object connection) throws ReflectiveOperationException {
-        if (connection == null || REAL.isInstance(connection)) {
+    /** Follows the multi-host proxies, which can be nested, to the connection of the current host. */
+    private static @Nullable Object physicalConnection(@Nullable Object connection)
+            throws ReflectiveOperationException {
+        if (connection == null || PHYSICAL_TYPE.isInstance(connection)) {
             return connection;
         }
-        Object inner =
-                CURRENT.of(isProxy(connection) ? Proxy.getInvocationHandler(connection) : FAILOVER.of(connection));
-        return inner == connection ? connection : real(inner);
+        Object inner = CURRENT.of(
+                isProxy(connection) ? Proxy.getInvocationHandler(connection) : FAILOVER_PROXY.of(connection));
+        return inner == connection ? connection : physicalConnection(inner);
     }
 
     private static boolean isProxy(Object connection) {
@@ -67,16 +72,18 @@ final class ConnectorJInternals implements JdbcDriver {
     }
 
     @Override
-    public boolean keepsSession(Connection own) throws ReflectiveOperationException {
-        return !isProxy(own)
-                && !FACADES.isInstance(own)
-                && Boolean.FALSE.equals(VALUE.of(RECONNECTS.of(own)))
-                && Boolean.FALSE.equals(VALUE.of(RECONNECTS_IN_POOLS.of(own)))
-                && Boolean.FALSE.equals(HAS_PROXY.of(own));
+    public boolean keepsSession(Connection connection) throws ReflectiveOperationException {
+        return !isProxy(connection)
+                && !MULTI_HOST_TYPE.isInstance(connection)
+                && Boolean.FALSE.equals(VALUE.of(AUTO_RECONNECT.of(connection)))
+                && Boolean.FALSE.equals(VALUE.of(AUTO_RECONNECT_FOR_POOLS.of(connection)))
+                && Boolean.FALSE.equals(HAS_PROXY.of(connection));
     }
 
     @Override
-    public @Nullable InvocationHandler failover(Connection own) throws ReflectiveOperationException {
-        return isProxy(own) || REAL.isInstance(own) ? null : (InvocationHandler) FAILOVER.of(own);
+    public @Nullable InvocationHandler failoverProxy(Connection connection) throws ReflectiveOperationException {
+        return isProxy(connection) || PHYSICAL_TYPE.isInstance(connection)
+                ? null
+                : (InvocationHandler) FAILOVER_PROXY.of(connection);
     }
 }

@@ -3,7 +3,11 @@ package io.reactivelock.sql.internal.drivers;
 import io.reactivelock.shared.internal.ForeignType;
 import io.reactivelock.shared.internal.HiddenPart;
 
-/** The parts of drivers that a wrapper or another version can hide, and the protection that is lost with each. */
+/**
+ * Lists the driver internals that this package uses, each with the warning that is logged once if a wrapper or an
+ * unsupported driver version hides it. The warning says which protection is lost. Callers run their reflection inside
+ * {@link HiddenPart#reach}, on any thread.
+ */
 public final class DriverParts {
     private static final String ADVICE = "Remove a wrapper, or let it implement Wrapped (R2DBC) or pass unwrap on"
             + " (JDBC). Otherwise use a supported version of the driver, and on the module path open its packages to"
@@ -40,7 +44,10 @@ public final class DriverParts {
         return new HiddenPart(part, effect, ADVICE);
     }
 
-    /** Names a class of a driver or a pool, whose members this module opens. */
+    /**
+     * Declares a class of a driver or pool by its alternative names. The call of {@code setAccessible} is here because
+     * applications on the module path open the driver's packages to this module.
+     */
     public static ForeignType named(String... names) {
         return new ForeignType(member -> member.setAccessible(true), names);
     }

@@ -5,33 +5,36 @@ import java.net.SocketAddress;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The socket below a driver's connection. No method blocks, or waits for the driver. */
+/**
+ * The socket of a database connection. The guard and the lock backends use it to detect and close a dead connection
+ * while the driver is still waiting for a reply. Any thread may call it; no method blocks or waits for the driver.
+ */
 public interface DriverSocket {
 
-    /** Returns a number that changes while bytes move, and that never changes if the socket does not show that. */
+    /** Returns a counter that changes while bytes are sent or received. It is constant if that cannot be observed. */
     long traffic();
 
     /** The two ends of a TCP connection. */
     record Ports(int local, int remote) {
         static Optional<Ports> of(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
-            return local instanceof InetSocketAddress own && remote instanceof InetSocketAddress peer
-                    ? Optional.of(new Ports(own.getPort(), peer.getPort()))
+            return local instanceof InetSocketAddress client && remote instanceof InetSocketAddress server
+                    ? Optional.of(new Ports(client.getPort(), server.getPort()))
                     : Optional.empty();
         }
     }
 
-    /** Returns the ports, unless this is no TCP connection. */
+    /** Returns the ports, or empty if this is not a TCP connection. */
     Optional<Ports> ports();
 
     /**
-     * Lets the operating system test the peer, and fail the connection after 30 s without a packet from it. Returns the
-     * action that restores the previous settings.
+     * Enables TCP keep-alive, so that the operating system fails the connection after 30 s without a packet from the
+     * peer. Returns an action that restores the previous socket options.
      */
     Runnable keepAlive();
 
     /**
-     * Closes the socket, and drops the bytes that it has not sent. After an orderly close, the operating system would
-     * still deliver an abandoned request when the network heals. The driver then fails its pending calls. (A14)
+     * Closes the socket with a TCP reset, which drops unsent bytes and makes the driver fail its pending calls. After a
+     * graceful close, the operating system would still deliver an abandoned request when the network recovers. (A14)
      */
     void reset();
 }

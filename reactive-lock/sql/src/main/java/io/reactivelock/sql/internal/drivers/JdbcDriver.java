@@ -7,30 +7,33 @@ import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The internals of one JDBC driver. Each method takes the driver's own connection, and throws a
- * {@link ReflectiveOperationException} if a member is missing. {@link JdbcDrivers} then warns.
+ * Reflective access to one JDBC driver, for operations that JDBC lacks. Implementations are stateless.
+ *
+ * <p>Each method takes the driver's connection, without any pool proxy. It throws a
+ * {@link ReflectiveOperationException} if the driver's version lacks a member, which {@link JdbcDrivers} turns into a
+ * warning.
  */
 interface JdbcDriver {
 
     /** Returns the type of the driver's connections. */
-    ForeignType connections();
+    ForeignType connectionType();
 
     /** Returns the current socket, or null after a close. It does not wait for a running statement. */
     @Nullable
-    Socket socket(Connection own) throws ReflectiveOperationException;
+    Socket socket(Connection connection) throws ReflectiveOperationException;
 
-    /** Returns the session id in the server's greeting. It does not wait for a running statement. */
+    /** Returns the session id from the server's handshake. It does not wait for a running statement. */
     @Nullable
-    Number handshakeSessionId(Connection own) throws ReflectiveOperationException;
+    Number handshakeSessionId(Connection connection) throws ReflectiveOperationException;
 
-    /** Tells whether the driver never replaces the session behind this connection. */
-    boolean keepsSession(Connection own) throws ReflectiveOperationException;
+    /** Returns whether the driver never replaces the session behind this connection. */
+    boolean keepsSession(Connection connection) throws ReflectiveOperationException;
 
-    /** Tells the driver, ahead of an abort, that the connection is broken. */
-    default void reportAsBroken(Connection own) throws ReflectiveOperationException {}
+    /** Notifies the driver's built-in pool, if it has one, that the connection is broken. */
+    default void reportAsBroken(Connection connection) throws ReflectiveOperationException {}
 
-    /** Returns the object through which a close must pass, so that the driver does not reconnect. */
-    default @Nullable InvocationHandler failover(Connection own) throws ReflectiveOperationException {
+    /** Returns the proxy handler that must see {@code close()} to prevent a reconnect, or null if none is needed. */
+    default @Nullable InvocationHandler failoverProxy(Connection connection) throws ReflectiveOperationException {
         return null;
     }
 }

@@ -1,7 +1,6 @@
 package io.reactivelock.sql.internal.drivers;
 
 import java.lang.reflect.InvocationHandler;
-import java.net.Socket;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
@@ -11,105 +10,111 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of JDBC drivers that JDBC has no method for. Each driver has one {@link JdbcDriver}, and this class warns
- * once of each part that is hidden. A parameter named {@code own} is the driver's own connection, below all pools.
+ * Operations that JDBC lacks, for pgjdbc and for the MariaDB and MySQL Connector/J. The JDBC guard and lock backend
+ * call them from any thread.
+ *
+ * <p>A {@code connection} parameter is the driver's connection, without any pool proxy. Each method finds its
+ * {@link JdbcDriver}. If the driver is unknown or lacks a member, the method warns once and falls back to a default.
  */
 public final class JdbcDrivers {
     private static final List<JdbcDriver> ALL =
             List.of(new PgJdbcInternals(), new MariaDbJdbcInternals(), new ConnectorJInternals());
 
-    /** A cache, because the driver is looked up for each transaction. */
-    private static final ClassValue<List<Class<?>>> VISIBLE = new ClassValue<>() {
+    /** Caches the loadable driver types for each proxy class, because each transaction looks up its driver. */
+    private static final ClassValue<List<Class<?>>> CONNECTION_TYPES = new ClassValue<>() {
         @Override
         protected List<Class<?>> computeValue(Class<?> handle) {
             return ALL.stream()
-                    .flatMap(driver -> driver.connections().visibleFrom(handle).stream())
+                    .flatMap(driver -> driver.connectionType().visibleFrom(handle).stream())
                     .toList();
         }
     };
 
     private JdbcDrivers() {}
 
-    /** Returns the types of the known drivers' connections that may be below a handle. */
+    /** Returns the connection types of the installed drivers, as candidates for {@code unwrap} on a pool's proxy. */
     public static List<Class<?>> typesBelow(Connection handle) {
-        return VISIBLE.get(handle.getClass());
+        return CONNECTION_TYPES.get(handle.getClass());
     }
 
-    static Optional<Socket> socket(Connection own) {
-        return DriverParts.SOCKET.reach(own, () -> of(own).socket(own));
-    }
-
-    /** Returns the session id in the server's greeting, or -1. It does not wait for a running statement. */
-    public static long handshakeSessionId(Connection own) {
+    /** Returns the session id from the server's handshake, or -1. It does not wait for a running statement. */
+    public static long handshakeSessionId(Connection connection) {
         return DriverParts.SESSION_ID
-                .reach(own, () -> of(own).handshakeSessionId(own))
+                .reach(connection, () -> of(connection).handshakeSessionId(connection))
                 .map(Number::longValue)
                 .orElse(-1L);
     }
 
     /**
-     * Tells whether a connection is known to keep its session. A driver replaces it with several hosts, for a read or
-     * after a failure, and with {@code autoReconnect}.
+     * Returns whether the connection is known to stay on one server session. A driver can switch sessions silently with
+     * {@code autoReconnect} or a multi-host URL, after a failure or for a read-only transaction.
      */
-    public static boolean keepsSession(Connection own) {
+    public static boolean keepsSession(Connection connection) {
         return DriverParts.RECONNECTS
-                .reach(own, () -> of(own).keepsSession(own))
+                .reach(connection, () -> of(connection).keepsSession(connection))
                 .orElse(false);
     }
 
-    /** Tells whether MariaDB's driver runs an open transaction again after a lost connection. */
-    public static boolean replaysTransactions(Connection own) throws SQLException {
-        DatabaseMetaData about = own.getMetaData();
+    /**
+     * Returns whether MariaDB's {@code transactionReplay} is on, which reruns a transaction after a lost connection.
+     */
+    public static boolean replaysTransactions(Connection connection) throws SQLException {
+        DatabaseMetaData metadata = connection.getMetaData();
         // A wrapper that hides the driver still passes on its URL and its name.
-        if (lowerCase(about.getURL()).contains("transactionreplay=true")) {
+        if (lowerCase(metadata.getURL()).contains("transactionreplay=true")) {
             return true;
         }
-        return lowerCase(about.getDriverName()).contains("mariadb")
+        return lowerCase(metadata.getDriverName()).contains("mariadb")
                 && DriverParts.TRANSACTION_REPLAY
-                        .reach(own, () -> MariaDbJdbcInternals.replaysTransactions(own))
+                        .reach(connection, () -> MariaDbJdbcInternals.replaysTransactions(connection))
                         .orElse(false);
     }
 
-    /** Tells whether a session of PostgreSQL has an open transaction that has not failed. It sends nothing. */
-    public static boolean isInPostgresTransaction(Connection own) {
+    /** Returns whether a session of PostgreSQL has an open transaction that has not failed. It sends nothing. */
+    public static boolean isInPostgresTransaction(Connection connection) {
         return DriverParts.TRANSACTION_STATE
-                .reach(own, () -> PgJdbcInternals.isInTransaction(own))
+                .reach(connection, () -> PgJdbcInternals.isInTransaction(connection))
                 .orElse(false);
     }
 
-    private static String lowerCase(@Nullable String text) {
-        return String.valueOf(text).toLowerCase(Locale.ROOT);
+    private static String lowerCase(@Nullable String value) {
+        return String.valueOf(value).toLowerCase(Locale.ROOT);
     }
 
-    /** Tells a driver with a pool of its own that a connection is broken. Call it ahead of the abort. */
-    public static void reportAsBroken(Connection own) {
-        DriverParts.FINAL_CLOSE.reach(own, () -> {
-            of(own).reportAsBroken(own);
+    /** Notifies the driver's built-in pool that a connection is broken. Call it before {@code Connection.abort}. */
+    public static void reportAsBroken(Connection connection) {
+        DriverParts.FINAL_CLOSE.reach(connection, () -> {
+            of(connection).reportAsBroken(connection);
             return true;
         });
     }
 
-    /** Closes a connection so that a driver with failover does not replace its session. */
-    public static void closeForGood(Connection own) throws SQLException {
-        Optional<InvocationHandler> failover = DriverParts.FINAL_CLOSE.reach(own, () -> of(own).failover(own));
-        if (failover.isEmpty()) {
-            own.close();
+    /**
+     * Closes a connection permanently. With a multi-host URL, MySQL Connector/J 9.7 reconnects unless {@code close()}
+     * goes through its failover proxy, which a pool may have unwrapped.
+     */
+    public static void closeForGood(Connection connection) throws SQLException {
+        Optional<InvocationHandler> failoverProxy =
+                DriverParts.FINAL_CLOSE.reach(connection, () -> of(connection).failoverProxy(connection));
+        if (failoverProxy.isEmpty()) {
+            connection.close();
             return;
         }
         try {
-            failover.get().invoke(own, Connection.class.getMethod("close"), null);
+            failoverProxy.get().invoke(connection, Connection.class.getMethod("close"), null);
         } catch (Throwable e) {
             throw new SQLException("the driver's proxy did not close", e);
         }
     }
 
-    private static JdbcDriver of(Connection own) throws ClassNotFoundException {
+    /** Returns the connection's driver. For an unknown one it throws, so that {@code HiddenPart.reach} warns. */
+    static JdbcDriver of(Connection connection) throws ClassNotFoundException {
         for (JdbcDriver driver : ALL) {
-            if (driver.connections().isInstance(own)) {
+            if (driver.connectionType().isInstance(connection)) {
                 return driver;
             }
         }
         throw new ClassNotFoundException(
-                "no known driver is behind " + own.getClass().getName());
+                "no known driver is behind " + connection.getClass().getName());
     }
 }

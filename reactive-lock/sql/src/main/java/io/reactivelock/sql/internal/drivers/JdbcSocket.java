@@ -12,18 +12,24 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The socket of a JDBC driver. JDBC's own {@code abort} does not suffice on a silent network: MariaDB's driver first
- * connects to the server, and Connector/J with several hosts waits for the running statement.
+ * The socket of a JDBC connection. The guard and the lock backend use it to detect and close a dead connection while
+ * another thread is blocked in the driver.
+ *
+ * <p>{@code Connection.abort} can hang on a network that drops packets: MariaDB Connector/J 3.5.6 first opens another
+ * connection to the server, and MySQL Connector/J 9.7 with a multi-host URL waits for the running statement.
  */
 public record JdbcSocket(Socket socket) implements DriverSocket {
 
     private static final Logger LOG = Loggers.getLogger(JdbcSocket.class);
 
-    /** Returns the socket of a driver's own connection, unless that is closed, or a wrapper or its version hides it. */
-    public static Optional<DriverSocket> of(Connection driver) {
-        return JdbcDrivers.socket(driver).map(JdbcSocket::new);
+    /** Returns the socket of an unwrapped connection, or empty if it is closed or the socket is inaccessible. */
+    public static Optional<DriverSocket> of(Connection connection) {
+        return DriverParts.SOCKET
+                .reach(connection, () -> JdbcDrivers.of(connection).socket(connection))
+                .map(JdbcSocket::new);
     }
 
+    /** Returns a constant, because a {@code Socket} does not count its bytes. */
     @Override
     public long traffic() {
         return 0;
@@ -38,8 +44,8 @@ public record JdbcSocket(Socket socket) implements DriverSocket {
     public Runnable keepAlive() {
         List<Runnable> undo = new ArrayList<>();
         set(StandardSocketOptions.SO_KEEPALIVE, true).ifPresent(undo::add);
-        for (KeepAliveTime time : KeepAliveTime.values()) {
-            time.ofJdk().flatMap(option -> set(option, time.value())).ifPresent(undo::add);
+        for (KeepAliveOption setting : KeepAliveOption.values()) {
+            setting.jdkOption().flatMap(option -> set(option, setting.value)).ifPresent(undo::add);
         }
         return () -> undo.forEach(Runnable::run);
     }
@@ -47,16 +53,16 @@ public record JdbcSocket(Socket socket) implements DriverSocket {
     /** Sets an option, and returns the action that restores it. */
     private <T> Optional<Runnable> set(SocketOption<T> option, T value) {
         try {
-            T before = socket.getOption(option);
+            T previous = socket.getOption(option);
             socket.setOption(option, value);
-            return Optional.of(() -> set(option, before));
+            return Optional.of(() -> set(option, previous));
         } catch (IOException | RuntimeException e) {
             LOG.debug("A socket is closed, or lacks the option " + option, e);
             return Optional.empty();
         }
     }
 
-    /** Without a time to linger, a socket for TLS does not wait for a blocked writer either. */
+    /** Closes with {@code SO_LINGER} 0, which also keeps a TLS socket from waiting for a blocked writer. */
     @Override
     public void reset() {
         try (socket) {

@@ -16,28 +16,35 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The packets that the peers of some sockets have not answered. TCP keep-alive pauses while data is unacknowledged, and
- * Java cannot set {@code TCP_USER_TIMEOUT}, so only the system's table shows that a request is lost. Linux has that
- * table. Elsewhere no packet is known to be lost.
+ * A snapshot of how many TCP retransmissions or probes are unanswered on some sockets. The guard and the lock backends
+ * use it to tell a dead connection from a slow server, which still acknowledges packets.
+ *
+ * <p>TCP keep-alive pauses while data is unacknowledged, and Java cannot set {@code TCP_USER_TIMEOUT}, so only Linux's
+ * {@code /proc/net/tcp} shows that a request is lost. On other systems all counts are zero.
  */
 public final class LostPackets {
 
     private static final List<Path> TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
     private static final String ESTABLISHED = "01";
 
-    /** Sockets with different addresses can have the same ports, and then the healthiest one counts. */
+    /** The count for each socket. If sockets with different addresses have the same ports, the lowest count wins. */
     private final Map<DriverSocket.Ports, Integer> unanswered = new HashMap<>();
 
     private LostPackets() {}
 
-    /** Reads the system's table for each subscription, on a thread that may block. */
-    public static Mono<LostPackets> read(Collection<DriverSocket> wires) {
+    /**
+     * Takes a snapshot for each subscription, on {@code Schedulers.boundedElastic()} because reading the files blocks.
+     */
+    public static Mono<LostPackets> read(Collection<DriverSocket> sockets) {
         Set<DriverSocket.Ports> ports =
-                wires.stream().flatMap(wire -> wire.ports().stream()).collect(Collectors.toSet());
+                sockets.stream().flatMap(socket -> socket.ports().stream()).collect(Collectors.toSet());
         return Mono.fromCallable(() -> readNow(ports)).subscribeOn(Schedulers.boundedElastic());
     }
 
-    /** Returns null if a cancel interrupts the reading. An error would then reach Reactor's hook for dropped errors. */
+    /**
+     * Takes a snapshot on the calling thread. Returns null if a cancellation interrupts the thread, because an error
+     * would then go to Reactor's {@code onErrorDropped} hook.
+     */
     static @Nullable LostPackets readNow(Set<DriverSocket.Ports> ports) {
         try {
             return of(ports, TABLES.stream().filter(Files::isReadable).flatMap(LostPackets::rows));
@@ -58,7 +65,7 @@ public final class LostPackets {
         }
     }
 
-    /** Finds some sockets in rows of {@code /proc/net/tcp}. The seventh column counts repeats, and the ninth probes. */
+    /** Parses rows of {@code /proc/net/tcp}. The seventh column counts retransmissions, and the ninth counts probes. */
     public static LostPackets of(Set<DriverSocket.Ports> wanted, Stream<String> rows) {
         LostPackets found = new LostPackets();
         rows.map(row -> row.trim().split(" +", 10))
@@ -77,8 +84,8 @@ public final class LostPackets {
         return Integer.parseInt(address.substring(address.indexOf(':') + 1), 16);
     }
 
-    /** Returns the number of repeats or probes in a row that the peer of a socket has not answered. */
-    public int unanswered(DriverSocket wire) {
-        return wire.ports().map(ports -> unanswered.getOrDefault(ports, 0)).orElse(0);
+    /** Returns the number of consecutive retransmissions or probes that the socket's peer has not acknowledged. */
+    public int unanswered(DriverSocket socket) {
+        return socket.ports().map(ports -> unanswered.getOrDefault(ports, 0)).orElse(0);
     }
 }

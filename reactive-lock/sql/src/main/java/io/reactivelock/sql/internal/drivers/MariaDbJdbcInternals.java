@@ -10,62 +10,67 @@ import java.net.Socket;
 import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 
-/** The internals of MariaDB's JDBC driver. With several hosts, its client delegates to the client of one of them. */
+/**
+ * Reads the socket, session id and options of MariaDB Connector/J 3.5 by reflection, for {@link JdbcDrivers}. With a
+ * multi-host URL, the connection's client delegates to the client of the current host. Stateless.
+ */
 final class MariaDbJdbcInternals implements JdbcDriver {
-    private static final ForeignType CONNECTIONS = named("org.mariadb.jdbc.Connection");
-    private static final ForeignMember CLIENT = method(CONNECTIONS, "getClient");
-    private static final ForeignMember THREAD_ID = method(CONNECTIONS, "getThreadId");
+    private static final ForeignType CONNECTION_TYPE = named("org.mariadb.jdbc.Connection");
+    private static final ForeignMember CLIENT = method(CONNECTION_TYPE, "getClient");
+    private static final ForeignMember THREAD_ID = method(CONNECTION_TYPE, "getThreadId");
 
-    private static final ForeignType OF_ONE_HOST = named("org.mariadb.jdbc.client.impl.StandardClient");
-    private static final ForeignMember SOCKET = field(OF_ONE_HOST, "socket");
-    private static final ForeignType OF_SEVERAL_HOSTS = named("org.mariadb.jdbc.client.impl.MultiPrimaryClient");
-    private static final ForeignMember CURRENT = field(OF_SEVERAL_HOSTS, "currentClient");
+    private static final ForeignType SINGLE_HOST_CLIENT = named("org.mariadb.jdbc.client.impl.StandardClient");
+    private static final ForeignMember SOCKET = field(SINGLE_HOST_CLIENT, "socket");
+    private static final ForeignType MULTI_HOST_CLIENT = named("org.mariadb.jdbc.client.impl.MultiPrimaryClient");
+    private static final ForeignMember CURRENT = field(MULTI_HOST_CLIENT, "currentClient");
 
-    private static final ForeignMember ERRORS = method(named("org.mariadb.jdbc.client.Client"), "getExceptionFactory");
-    private static final ForeignMember NEW_ERROR =
+    private static final ForeignMember EXCEPTION_FACTORY =
+            method(named("org.mariadb.jdbc.client.Client"), "getExceptionFactory");
+    private static final ForeignMember CREATE_EXCEPTION =
             method(named("org.mariadb.jdbc.export.ExceptionFactory"), "create", "java.lang.String", "java.lang.String");
 
-    private static final ForeignMember CONTEXT = method(CONNECTIONS, "getContext");
+    private static final ForeignMember CONTEXT = method(CONNECTION_TYPE, "getContext");
     private static final ForeignMember OPTIONS = method(named("org.mariadb.jdbc.client.Context"), "getConf");
     private static final ForeignMember REPLAYS = method(named("org.mariadb.jdbc.Configuration"), "transactionReplay");
 
     @Override
-    public ForeignType connections() {
-        return CONNECTIONS;
+    public ForeignType connectionType() {
+        return CONNECTION_TYPE;
     }
 
     @Override
-    public @Nullable Socket socket(Connection own) throws ReflectiveOperationException {
-        Object client = CLIENT.of(own);
-        return (Socket) SOCKET.of(hasSeveralHosts(client) ? CURRENT.of(client) : client);
+    public @Nullable Socket socket(Connection connection) throws ReflectiveOperationException {
+        Object client = CLIENT.of(connection);
+        return (Socket) SOCKET.of(isMultiHost(client) ? CURRENT.of(client) : client);
     }
 
-    private static boolean hasSeveralHosts(@Nullable Object client) {
-        return client != null && OF_SEVERAL_HOSTS.isInstance(client);
-    }
-
-    @Override
-    public @Nullable Number handshakeSessionId(Connection own) throws ReflectiveOperationException {
-        return (Number) THREAD_ID.of(own);
+    private static boolean isMultiHost(@Nullable Object client) {
+        return client != null && MULTI_HOST_CLIENT.isInstance(client);
     }
 
     @Override
-    public boolean keepsSession(Connection own) throws ReflectiveOperationException {
-        Object client = CLIENT.of(own);
-        return !hasSeveralHosts(client) && SOCKET.of(client) != null;
+    public @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        return (Number) THREAD_ID.of(connection);
+    }
+
+    @Override
+    public boolean keepsSession(Connection connection) throws ReflectiveOperationException {
+        Object client = CLIENT.of(connection);
+        return !isMultiHost(client) && SOCKET.of(client) != null;
     }
 
     /**
-     * An abort would only return the connection to the pool inside the driver. The driver notifies that pool whenever it
-     * creates the exception for a lost connection.
+     * Makes {@code MariaDbPoolDataSource} evict the connection. In version 3.5.6, {@code abort} only returns it to that
+     * pool. The driver notifies the pool whenever it creates a connection exception, so this method creates one and
+     * drops it.
      */
     @Override
-    public void reportAsBroken(Connection own) throws ReflectiveOperationException {
-        NEW_ERROR.call(ERRORS.of(CLIENT.of(own)), "the connection is given up", "08000");
+    public void reportAsBroken(Connection connection) throws ReflectiveOperationException {
+        CREATE_EXCEPTION.call(EXCEPTION_FACTORY.of(CLIENT.of(connection)), "the connection is given up", "08000");
     }
 
-    /** Tells whether the driver runs an open transaction again after a lost connection. */
-    static boolean replaysTransactions(Connection own) throws ReflectiveOperationException {
-        return Boolean.TRUE.equals(REPLAYS.of(OPTIONS.of(CONTEXT.of(own))));
+    /** Returns whether the driver runs an open transaction again after a lost connection. */
+    static boolean replaysTransactions(Connection connection) throws ReflectiveOperationException {
+        return Boolean.TRUE.equals(REPLAYS.of(OPTIONS.of(CONTEXT.of(connection))));
     }
 }

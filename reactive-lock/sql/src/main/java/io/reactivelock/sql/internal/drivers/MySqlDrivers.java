@@ -8,106 +8,117 @@ import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 /**
- * The parts of r2dbc-mysql and r2dbc-mariadb that R2DBC has no method for. A wrapper or a version that hides a part
- * causes a warning.
+ * Workarounds and option lookups for r2dbc-mysql and r2dbc-mariadb. The lock backends and the guard call them from any
+ * thread, with pooled or plain connections. If a wrapper or an unsupported version hides a driver's member, the method
+ * warns once and continues without it.
  */
 public final class MySqlDrivers {
 
-    /** The time for an orderly close, which spares the server's log a warning. */
-    private static final Duration ORDERLY = Duration.ofMillis(250);
+    /** How long to try a graceful close, which avoids a warning in the server's log. */
+    private static final Duration GRACEFUL_CLOSE_TIMEOUT = Duration.ofMillis(250);
 
     private MySqlDrivers() {}
 
     /**
-     * Makes a connection of r2dbc-mysql safe for requests from several threads, and leaves any other as it is. The queue
-     * of that driver allows one producer, so it can lose one of two requests, which then never ends. A cancel, a timeout
-     * or a keep-alive sends from another thread than the work.
+     * Makes an r2dbc-mysql connection safe for requests from several threads, and ignores other drivers.
+     *
+     * <p>The {@code RequestQueue} of r2dbc-mysql 1.4.3 supports only one producer, so it can lose one of two concurrent
+     * requests, which then never completes. Cancellations, timeouts and keep-alives all send from a different thread
+     * than the work.
      */
     public static void repairQueue(Connection connection) {
-        Connection bare = PooledConnections.unwrap(connection);
-        if (isOfR2dbcMySql(bare) || wrapsR2dbcMySql(bare)) {
-            DriverParts.REQUEST_QUEUE.reach(bare, () -> R2dbcMySqlInternals.synchronizeQueue(bare));
+        Connection unwrapped = PooledConnections.unwrap(connection);
+        if (R2dbcMySqlInternals.DRIVER.owns(unwrapped) || wrapsR2dbcMySql(unwrapped)) {
+            DriverParts.REQUEST_QUEUE.reach(unwrapped, () -> R2dbcMySqlInternals.synchronizeQueue(unwrapped));
         }
     }
 
     /**
-     * Returns the name of the database behind a connection of any driver. r2dbc-mysql reports the comment of the
-     * server's build instead, such as "Debian 12" or "Source distribution", but it talks only to MySQL and MariaDB.
+     * Returns the database product name for a connection of any driver. For r2dbc-mysql it is always "MySQL", because
+     * version 1.4.3 reports the server's {@code version_comment} instead, such as "Debian 12".
      */
     public static String productOf(Connection connection) {
-        ConnectionMetadata about = connection.getMetadata();
-        return isOfR2dbcMySql(about) ? "MySQL" : about.getDatabaseProductName();
+        ConnectionMetadata metadata = connection.getMetadata();
+        return R2dbcMySqlInternals.DRIVER.owns(metadata) ? "MySQL" : metadata.getDatabaseProductName();
     }
 
-    private static boolean isOfR2dbcMySql(Object part) {
-        return R2dbcMySqlInternals.DRIVER.owns(part);
-    }
-
-    /** A wrapper that does not implement {@code Wrapped} still passes on the driver's metadata. */
-    private static boolean wrapsR2dbcMySql(Connection bare) {
+    /** Detects r2dbc-mysql by its metadata, behind a wrapper that does not implement {@code Wrapped}. */
+    private static boolean wrapsR2dbcMySql(Connection unwrapped) {
         try {
-            return !(bare instanceof BridgedConnection) && isOfR2dbcMySql(bare.getMetadata());
+            return !(unwrapped instanceof BridgedConnection)
+                    && R2dbcMySqlInternals.DRIVER.owns(unwrapped.getMetadata());
         } catch (RuntimeException noMetadata) {
             return false;
         }
     }
 
     /**
-     * Closes any connection. r2dbc-mysql queues {@code close()} behind a running statement, so each connection to a
-     * silent server would keep its place in the pool until TCP gives up. Its socket is therefore cut. (G10)
+     * Closes a connection of any driver, by force if r2dbc-mysql takes too long. Version 1.4.3 queues {@code close()}
+     * behind the running statement, so a connection to an unresponsive server would keep its slot in the pool until TCP
+     * gives up. (G10)
+     *
+     * @see <a href="https://github.com/asyncer-io/r2dbc-mysql/issues/349">The upstream issue</a>
      */
     static Mono<Void> close(Connection connection) {
         Mono<Void> close = Mono.defer(() -> Mono.from(connection.close()));
-        if (!isOfR2dbcMySql(connection)) {
+        if (!R2dbcMySqlInternals.DRIVER.owns(connection)) {
             return close;
         }
-        Mono<Void> cut = Mono.defer(() -> DriverParts.FORCED_CLOSE
-                .<Mono<?>>reach(connection, () -> R2dbcMySqlInternals.forcedClose(connection))
+        Mono<Void> forceClose = Mono.defer(() -> DriverParts.FORCED_CLOSE
+                .<Mono<?>>reach(connection, () -> R2dbcMySqlInternals.forceClose(connection))
                 .map(Mono::then)
                 .orElse(close));
-        return close.timeout(ORDERLY, cut);
+        return close.timeout(GRACEFUL_CLOSE_TIMEOUT, forceClose);
     }
 
-    /** Tells whether an error without a number reports a broken connection. */
+    /**
+     * Returns whether an error without an error number means that the connection is broken. r2dbc-mysql 1.4.3 passes on
+     * Reactor Netty's {@code AbortedException}, and fails queued requests with an {@code IllegalStateException}.
+     */
     public static boolean isClosed(Throwable error) {
-        return error instanceof IOException || R2dbcMySqlInternals.isClosed(error);
+        return error instanceof IOException
+                || error.getClass().getSimpleName().equals("AbortedException")
+                || (error instanceof IllegalStateException && "Request queue was disposed".equals(error.getMessage()));
     }
 
-    /** Returns the session id in the server's greeting, or -1. A proxy that understands SQL sends an id of its own. */
+    /** Returns the session id from the server's handshake, or -1. A proxy such as ProxySQL sends its own id. */
     public static long handshakeSessionId(Connection connection) {
-        Connection bare = PooledConnections.unwrap(connection);
-        if (bare instanceof BridgedConnection bridged) {
+        Connection unwrapped = PooledConnections.unwrap(connection);
+        if (unwrapped instanceof BridgedConnection bridged) {
             return bridged.handshakeSessionId();
         }
         return DriverParts.SESSION_ID
                 .reach(
-                        bare,
-                        () -> isOfR2dbcMySql(bare)
-                                ? R2dbcMySqlInternals.handshakeSessionId(bare)
-                                : R2dbcMariaDbInternals.handshakeSessionId(bare))
+                        unwrapped,
+                        () -> R2dbcMySqlInternals.DRIVER.owns(unwrapped)
+                                ? R2dbcMySqlInternals.handshakeSessionId(unwrapped)
+                                : R2dbcMariaDbInternals.handshakeSessionId(unwrapped))
                 .map(id -> Integer.toUnsignedLong(id.intValue()))
                 .orElse(-1L);
     }
 
     /**
-     * Tells whether the driver sends each text of a batch after the reply to the one before it. Only r2dbc-mariadb does,
-     * unless it may join them. If a wrapper hides the driver, the batch stays whole, which is just as safe.
+     * Returns whether the driver sends each statement of a {@code Batch} only after the previous reply. r2dbc-mariadb
+     * does so unless {@code allowMultiQueries} is on. Returns false if a wrapper hides the driver: the guard then keeps
+     * the batch whole, which is just as safe.
      */
     public static boolean splitsBatches(Connection connection) {
-        Connection bare = PooledConnections.unwrap(connection);
-        return R2dbcMariaDbInternals.DRIVER.owns(bare)
+        Connection unwrapped = PooledConnections.unwrap(connection);
+        return R2dbcMariaDbInternals.DRIVER.owns(unwrapped)
                 && DriverParts.MULTI_QUERIES
-                        .reach(bare, () -> R2dbcMariaDbInternals.splitsBatches(bare))
+                        .reach(unwrapped, () -> R2dbcMariaDbInternals.splitsBatches(unwrapped))
                         .orElse(false);
     }
 
-    /** Tells whether r2dbc-mariadb runs an open transaction again after a lost connection. */
+    /**
+     * Returns whether r2dbc-mariadb has {@code transactionReplay} on, and so reruns a transaction after a reconnect.
+     */
     public static boolean replaysTransactions(ConnectionFactory factory) {
-        ConnectionFactory bare = PooledConnections.unwrap(factory);
-        return (R2dbcMariaDbInternals.DRIVER.owns(bare)
+        ConnectionFactory unwrapped = PooledConnections.unwrap(factory);
+        return (R2dbcMariaDbInternals.DRIVER.owns(unwrapped)
                         || factory.getMetadata().getName().equalsIgnoreCase("MariaDB"))
                 && DriverParts.TRANSACTION_REPLAY
-                        .reach(bare, () -> R2dbcMariaDbInternals.replaysTransactions(bare))
+                        .reach(unwrapped, () -> R2dbcMariaDbInternals.replaysTransactions(unwrapped))
                         .orElse(false);
     }
 }

@@ -22,7 +22,12 @@ import reactor.netty.DisposableChannel;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The channel of a driver on Netty. It counts bytes only after the first question, so a quick call pays nothing. */
+/**
+ * The socket of an R2DBC or Vert.x connection, which is a Netty channel. The guard and the lock backends use it to
+ * detect and close a dead connection. Any thread may call it, because all changes run on the channel's event loop.
+ *
+ * <p>The handler that counts bytes is installed only when a count is first requested, so quick calls pay nothing.
+ */
 public final class NettySocket implements DriverSocket {
 
     private static final Logger LOG = Loggers.getLogger(NettySocket.class);
@@ -45,31 +50,35 @@ public final class NettySocket implements DriverSocket {
         this.channel = channel;
     }
 
+    /** Returns the channel's only instance, which is kept in a channel attribute. */
     public static DriverSocket of(Channel channel) {
-        Attribute<NettySocket> known = channel.attr(KEY);
+        Attribute<NettySocket> attribute = channel.attr(KEY);
         NettySocket created = new NettySocket(channel);
-        return Objects.requireNonNullElse(known.setIfAbsent(created), created);
+        return Objects.requireNonNullElse(attribute.setIfAbsent(created), created);
     }
 
-    /** Returns the channel of a connection of Reactor Netty, on which all known R2DBC drivers build. */
+    /** Returns the socket of a Reactor Netty connection, which all supported R2DBC drivers use. */
     static @Nullable DriverSocket ofReactor(@Nullable Object connection) {
         return connection == null ? null : of(((DisposableChannel) connection).channel());
     }
 
-    /** A blocked event loop counts as traffic, because a reply may be waiting for it. */
+    /**
+     * Returns the activity counter, and schedules the next sample. If the previous sample has not run yet, the event
+     * loop is blocked. That counts as activity, because a reply may be waiting to be read.
+     */
     @Override
     public long traffic() {
         if (!isSampling.compareAndSet(false, true)) {
             return changes.incrementAndGet();
         }
-        onLoop(this::sample);
+        onEventLoop(this::sample);
         return changes.get();
     }
 
     /** Returns the number of bytes that have arrived. Counting starts shortly after the first call. */
     public long receivedBytes() {
         if (!isCounting) {
-            onLoop(this::startCounting);
+            onEventLoop(this::startCounting);
         }
         return received.get();
     }
@@ -77,16 +86,17 @@ public final class NettySocket implements DriverSocket {
     private void startCounting() {
         if (!isCounting && channel.isOpen()) {
             isCounting = true;
-            channel.pipeline().addFirst(new Arrivals());
+            channel.pipeline().addFirst(new InboundCounter());
         }
     }
 
+    /** Counts a change in the number of unsent bytes as activity, so that a long upload does not look dead. */
     private void sample() {
         startCounting();
         ChannelOutboundBuffer buffer = channel.unsafe().outboundBuffer();
-        long left = buffer == null ? 0 : buffer.totalPendingWriteBytes() - buffer.currentProgress();
-        if (left != unsent) {
-            unsent = left;
+        long pending = buffer == null ? 0 : buffer.totalPendingWriteBytes() - buffer.currentProgress();
+        if (pending != unsent) {
+            unsent = pending;
             changes.incrementAndGet();
         }
         isSampling.set(false);
@@ -100,27 +110,27 @@ public final class NettySocket implements DriverSocket {
     @Override
     public Runnable keepAlive() {
         List<Runnable> undo = new ArrayList<>();
-        onLoop(() -> {
+        onEventLoop(() -> {
             set(ChannelOption.SO_KEEPALIVE, true).ifPresent(undo::add);
-            for (KeepAliveTime time : KeepAliveTime.values()) {
-                time.ofJdk()
-                        .flatMap(option -> set(NioChannelOption.of(option), time.value()))
+            for (KeepAliveOption setting : KeepAliveOption.values()) {
+                setting.jdkOption()
+                        .flatMap(option -> set(NioChannelOption.of(option), setting.value))
                         .ifPresent(undo::add);
                 for (String transport : TRANSPORTS) {
-                    set(ChannelOption.<Integer>valueOf(transport + time.nativeName()), time.value())
+                    set(ChannelOption.<Integer>valueOf(transport + setting.nativeName), setting.value)
                             .ifPresent(undo::add);
                 }
             }
         });
-        return () -> onLoop(() -> undo.forEach(Runnable::run));
+        return () -> onEventLoop(() -> undo.forEach(Runnable::run));
     }
 
-    /** Sets an option, and returns the action that restores it. Another transport's option has no value. */
+    /** Sets an option, and returns the action that restores it. Returns empty if the transport lacks the option. */
     private <T> Optional<Runnable> set(ChannelOption<T> option, T value) {
         try {
-            T before = channel.config().getOption(option);
-            return before != null && channel.config().setOption(option, value)
-                    ? Optional.of(() -> set(option, before))
+            T previous = channel.config().getOption(option);
+            return previous != null && channel.config().setOption(option, value)
+                    ? Optional.of(() -> set(option, previous))
                     : Optional.empty();
         } catch (RuntimeException e) {
             LOG.debug("A socket is closed, or lacks the option " + option, e);
@@ -128,11 +138,11 @@ public final class NettySocket implements DriverSocket {
         }
     }
 
-    /** The close starts behind the handler for TLS, which would first try to send its own farewell. */
+    /** Closes from the head of the pipeline, to bypass a TLS handler that would first send {@code close_notify}. */
     @Override
     @SuppressWarnings("FutureReturnValueIgnored") // the driver learns of the close from its own handlers
     public void reset() {
-        onLoop(() -> {
+        onEventLoop(() -> {
             try {
                 channel.config().setOption(ChannelOption.SO_LINGER, 0);
             } catch (ChannelException closed) {
@@ -143,7 +153,7 @@ public final class NettySocket implements DriverSocket {
         });
     }
 
-    private void onLoop(Runnable task) {
+    private void onEventLoop(Runnable task) {
         try {
             channel.eventLoop().execute(task);
         } catch (RejectedExecutionException shutDown) {
@@ -151,7 +161,7 @@ public final class NettySocket implements DriverSocket {
         }
     }
 
-    private final class Arrivals extends ChannelInboundHandlerAdapter {
+    private final class InboundCounter extends ChannelInboundHandlerAdapter {
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object message) {

@@ -10,37 +10,41 @@ import java.net.Socket;
 import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 
-/** The internals of pgjdbc, the JDBC driver for PostgreSQL. It never reconnects. */
+/**
+ * Reads the socket, backend process id and transaction state of pgjdbc 42.7, the PostgreSQL JDBC driver, by reflection.
+ * {@link JdbcDrivers} calls it from any thread. This driver never reconnects, so a connection keeps its session.
+ */
 final class PgJdbcInternals implements JdbcDriver {
-    private static final ForeignType CONNECTIONS = named("org.postgresql.core.BaseConnection");
-    private static final ForeignMember PROCESS_ID = method(CONNECTIONS, "getBackendPID");
-    private static final ForeignMember TRANSACTION = method(CONNECTIONS, "getTransactionState");
-    private static final ForeignMember EXECUTOR = method(CONNECTIONS, "getQueryExecutor");
+    private static final ForeignType CONNECTION_TYPE = named("org.postgresql.core.BaseConnection");
+    private static final ForeignMember PROCESS_ID = method(CONNECTION_TYPE, "getBackendPID");
+    private static final ForeignMember TRANSACTION = method(CONNECTION_TYPE, "getTransactionState");
+    private static final ForeignMember EXECUTOR = method(CONNECTION_TYPE, "getQueryExecutor");
     private static final ForeignMember STREAM = field(named("org.postgresql.core.QueryExecutorBase"), "pgStream");
     private static final ForeignMember SOCKET = method(named("org.postgresql.core.PGStream"), "getSocket");
 
-    static boolean isInTransaction(Connection own) throws ReflectiveOperationException {
-        return CONNECTIONS.isInstance(own)
-                && String.valueOf(TRANSACTION.of(own)).equals("OPEN");
+    /** Returns whether a transaction is open and has not failed. Returns false for another driver's connection. */
+    static boolean isInTransaction(Connection connection) throws ReflectiveOperationException {
+        return CONNECTION_TYPE.isInstance(connection)
+                && String.valueOf(TRANSACTION.of(connection)).equals("OPEN");
     }
 
     @Override
-    public ForeignType connections() {
-        return CONNECTIONS;
+    public ForeignType connectionType() {
+        return CONNECTION_TYPE;
     }
 
     @Override
-    public @Nullable Socket socket(Connection own) throws ReflectiveOperationException {
-        return (Socket) SOCKET.of(STREAM.of(EXECUTOR.of(own)));
+    public @Nullable Socket socket(Connection connection) throws ReflectiveOperationException {
+        return (Socket) SOCKET.of(STREAM.of(EXECUTOR.of(connection)));
     }
 
     @Override
-    public @Nullable Number handshakeSessionId(Connection own) throws ReflectiveOperationException {
-        return (Number) PROCESS_ID.of(own);
+    public @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        return (Number) PROCESS_ID.of(connection);
     }
 
     @Override
-    public boolean keepsSession(Connection own) {
+    public boolean keepsSession(Connection connection) {
         return true;
     }
 }

@@ -12,20 +12,24 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 import reactor.util.context.Context;
 
-/** Access to the driver below a pool. R2DBC has no method that removes a connection from its pool. */
+/**
+ * Unwraps, releases and evicts R2DBC connections for the lock backends and guards. R2DBC has no method that evicts a
+ * connection, so this class closes the driver's connection inside the pool's wrapper, and the pool drops it on release.
+ * Any thread may call these methods, and none blocks.
+ */
 public final class PooledConnections {
     private static final Logger LOG = Loggers.getLogger(PooledConnections.class);
 
     private PooledConnections() {}
 
-    /** Returns the driver's connection below pools and other wrappers. */
+    /** Returns the driver's connection inside pools and other wrappers. */
     public static Connection unwrap(Connection connection) {
         return connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner
                 ? unwrap(inner)
                 : connection;
     }
 
-    /** Returns the driver's factory below pools and other wrappers. */
+    /** Returns the driver's factory inside pools and other wrappers. */
     public static ConnectionFactory unwrap(ConnectionFactory factory) {
         return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
                 ? unwrap(inner)
@@ -33,14 +37,14 @@ public final class PooledConnections {
     }
 
     /**
-     * Returns a factory of connections outside a pool. It looks for the driver's factory at each login, because a proxy may
-     * replace the pool to change the password, as Spring Cloud's refresh scope does.
+     * Returns a factory that opens connections outside the pool. It unwraps the pool again for each connection, because
+     * a proxy may replace the pool to change the password, as Spring Cloud's refresh scope does.
      */
     public static ConnectionFactory beside(ConnectionFactory pool) {
-        return new Beside(pool);
+        return new UnpooledFactory(pool);
     }
 
-    private record Beside(ConnectionFactory pool) implements ConnectionFactory {
+    private record UnpooledFactory(ConnectionFactory pool) implements ConnectionFactory {
         @Override
         public Mono<Connection> create() {
             return Mono.defer(() -> Mono.fromDirect(unwrap(pool).create()));
@@ -54,11 +58,15 @@ public final class PooledConnections {
 
     /** Returns the socket of a connection, or warns once if a wrapper or another version hides it. */
     public static Optional<DriverSocket> socket(Connection connection) {
-        Connection bare = unwrap(connection);
-        return bare instanceof BridgedConnection bridged ? bridged.wire() : R2dbcDrivers.wire(bare);
+        Connection physical = unwrap(connection);
+        if (physical instanceof BridgedConnection bridged) {
+            return bridged.wire();
+        }
+        return DriverParts.SOCKET.reach(
+                physical, () -> NettySocket.ofReactor(R2dbcDrivers.of(physical).transport(physical)));
     }
 
-    /** Drops the requests that a silent connection has not delivered, or warns if its socket is hidden. (A14) */
+    /** Resets the socket, so that an abandoned request cannot arrive later. Warns if the socket is hidden. (A14) */
     public static void reset(Connection connection) {
         socket(connection).ifPresent(DriverSocket::reset);
     }
@@ -80,18 +88,21 @@ public final class PooledConnections {
     public static Mono<Void> discard(Connection connection, ReplyTimeouts timeouts) {
         return Mono.create(sink -> {
             Context context = Context.of(sink.contextView());
-            Connection bare = unwrap(connection);
-            neverReuse(bare);
+            Connection physical = unwrap(connection);
+            neverReuse(physical);
             Runnable done = sink::success;
             close(
-                    bare,
+                    physical,
                     timeouts,
                     context,
-                    bare == connection ? done : () -> close(connection, timeouts, context, done));
+                    physical == connection ? done : () -> close(connection, timeouts, context, done));
         });
     }
 
-    /** Keeps the session of a {@code DedicatedConnection} from every later borrower, even after an orderly close. */
+    /**
+     * Makes a bridged JDBC connection leave its pool when it is closed, even by {@link #retire}. R2DBC connections need
+     * no mark, because that method discards them anyway.
+     */
     public static void neverReuse(Connection connection) {
         if (unwrap(connection) instanceof BridgedConnection bridged) {
             bridged.markUnusable();
@@ -99,8 +110,8 @@ public final class PooledConnections {
     }
 
     /**
-     * Ends the use of a healthy connection whose session the library has changed. A JDBC session is restored, because it
-     * may belong to the application's pool. Any other is discarded.
+     * Closes a healthy connection whose session settings the library has changed. A bridged JDBC connection restores
+     * its settings, because it may belong to the application's pool. Any other connection is discarded.
      */
     public static Mono<Void> retire(Connection connection, ReplyTimeouts timeouts) {
         return connection instanceof BridgedConnection
@@ -109,8 +120,8 @@ public final class PooledConnections {
     }
 
     /**
-     * Ends a silent connection, and drops the requests that it has not delivered. The pool drops the connection on its
-     * return.
+     * Resets the socket of an unresponsive connection, and closes the driver's connection. The borrower must still
+     * release the pool's wrapper, which the pool then evicts.
      */
     public static Mono<Void> abort(Connection connection, ReplyTimeouts timeouts) {
         return discard(unwrap(connection), timeouts).doFirst(() -> reset(connection));
@@ -120,23 +131,23 @@ public final class PooledConnections {
      * Closes a connection or returns it to its pool, and then runs the callback, at the latest after the timeout. The
      * timeout does not cancel the close, because that would leave the socket open.
      *
-     * <p>A driver's connection is closed on another thread. r2dbc-postgresql spins in {@code close()} until it has
-     * stopped delivering buffered messages, so a close from within that delivery never returns.
+     * <p>A driver's connection is closed on another thread. r2dbc-postgresql 1.1.3 spins in {@code close()} until it
+     * has stopped delivering buffered messages, so a close from within that delivery never returns.
      */
     private static void close(Connection connection, ReplyTimeouts timeouts, Context context, Runnable then) {
         Mono<Void> close = MySqlDrivers.close(connection);
-        Closing closing = new Closing(timeouts, then);
+        PendingClose pending = new PendingClose(timeouts, then);
         (unwrap(connection) == connection ? close.subscribeOn(Schedulers.parallel()) : close)
-                .subscribe(null, closing::failed, closing::completed, context);
-        timeouts.begin(closing);
+                .subscribe(null, pending::failed, pending::completed, context);
+        timeouts.begin(pending);
     }
 
     /** The wait for a close. A failure is only logged, because it must not hide the outcome of a statement. */
-    private static final class Closing extends ReplyTimeouts.Wait {
+    private static final class PendingClose extends ReplyTimeouts.Wait {
         private final ReplyTimeouts timeouts;
         private final Runnable then;
 
-        Closing(ReplyTimeouts timeouts, Runnable then) {
+        PendingClose(ReplyTimeouts timeouts, Runnable then) {
             this.timeouts = timeouts;
             this.then = then;
         }

@@ -8,13 +8,17 @@ import java.util.Optional;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The parts of PostgreSQL's drivers that R2DBC has no method for. An application on JDBC lacks r2dbc-postgresql. */
+/**
+ * PostgreSQL features that R2DBC lacks: cancel requests, notifications and error details. The lock backend and the
+ * guard call them from any thread, on r2dbc-postgresql or on a {@link BridgedConnection}. Each use of r2dbc-postgresql
+ * first checks that it is on the class path, because a JDBC application does not have it.
+ */
 public final class PostgresDrivers {
-    private static final boolean HAS_R2DBC = hasR2dbc();
+    private static final boolean HAS_R2DBC_DRIVER = hasR2dbcDriver();
 
     private PostgresDrivers() {}
 
-    private static boolean hasR2dbc() {
+    private static boolean hasR2dbcDriver() {
         try {
             return PostgresqlConnection.class.isInterface();
         } catch (NoClassDefFoundError absent) {
@@ -22,39 +26,36 @@ public final class PostgresDrivers {
         }
     }
 
-    /** Interrupts a statement. If a wrapper hides the driver, the statement ends by itself. */
+    /** Asks the server to cancel the running statement. If a wrapper hides the driver, it only warns once. */
     public static Mono<Void> cancelRequest(Connection connection) {
-        Connection bare = PooledConnections.unwrap(connection);
-        if (bare instanceof BridgedConnection bridged) {
+        Connection unwrapped = PooledConnections.unwrap(connection);
+        if (unwrapped instanceof BridgedConnection bridged) {
             return bridged.cancelRequest();
         }
-        return HAS_R2DBC && bare instanceof PostgresqlConnection driver
+        return HAS_R2DBC_DRIVER && unwrapped instanceof PostgresqlConnection driver
                 ? driver.cancelRequest()
-                : Mono.fromRunnable(() -> DriverParts.INTERRUPT.warnOnce(bare));
+                : Mono.fromRunnable(() -> DriverParts.INTERRUPT.warnOnce(unwrapped));
     }
 
-    /**
-     * Returns the process id in the server's greeting, or -1 if a wrapper or another version hides it. A pooler sends an
-     * id of its own.
-     */
+    /** Returns the backend process id from the handshake, or -1. A pooler such as PgBouncer sends its own id. */
     public static long handshakeSessionId(Connection connection) {
-        Connection bare = PooledConnections.unwrap(connection);
-        if (bare instanceof BridgedConnection bridged) {
+        Connection unwrapped = PooledConnections.unwrap(connection);
+        if (unwrapped instanceof BridgedConnection bridged) {
             return bridged.handshakeSessionId();
         }
         return DriverParts.SESSION_ID
-                .reach(bare, () -> R2dbcPostgresInternals.handshakeSessionId(bare))
+                .reach(unwrapped, () -> R2dbcPostgresInternals.handshakeSessionId(unwrapped))
                 .map(Number::longValue)
                 .orElse(-1L);
     }
 
     /** Returns the payloads of the notifications on a channel, unless a wrapper hides the driver. */
     public static Optional<Flux<String>> notifications(Connection connection, String channel) {
-        Connection bare = PooledConnections.unwrap(connection);
-        if (bare instanceof BridgedConnection bridged) {
+        Connection unwrapped = PooledConnections.unwrap(connection);
+        if (unwrapped instanceof BridgedConnection bridged) {
             return bridged.notifications(channel);
         }
-        return HAS_R2DBC && bare instanceof PostgresqlConnection driver
+        return HAS_R2DBC_DRIVER && unwrapped instanceof PostgresqlConnection driver
                 ? Optional.of(driver.getNotifications()
                         .onBackpressureBuffer()
                         .filter(notification -> notification.getName().equals(channel))
@@ -62,19 +63,20 @@ public final class PostgresDrivers {
                 : Optional.empty();
     }
 
-    /** Returns the server's function that raised an error or a notice, if the driver shows it. */
-    public static Optional<String> routine(Throwable report) {
-        if (report instanceof BridgedConnection.Report bridged) {
+    /** Returns the server's function that raised an error or a notice, if the driver exposes it. */
+    public static Optional<String> routine(Throwable error) {
+        if (error instanceof BridgedConnection.Report bridged) {
             return bridged.routine();
         }
-        return HAS_R2DBC && report instanceof PostgresqlException known
-                ? known.getErrorDetails().getRoutine()
+        return HAS_R2DBC_DRIVER && error instanceof PostgresqlException serverError
+                ? serverError.getErrorDetails().getRoutine()
                 : Optional.empty();
     }
 
-    static Optional<String> severity(Throwable report) {
-        return HAS_R2DBC && report instanceof PostgresqlException known
-                ? Optional.ofNullable(known.getErrorDetails().getSeverityNonLocalized())
+    /** Returns the untranslated severity of an error or a notice, such as {@code ERROR}, if the driver exposes it. */
+    static Optional<String> severity(Throwable error) {
+        return HAS_R2DBC_DRIVER && error instanceof PostgresqlException serverError
+                ? Optional.ofNullable(serverError.getErrorDetails().getSeverityNonLocalized())
                 : Optional.empty();
     }
 }

@@ -4,20 +4,23 @@ import io.r2dbc.spi.Connection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The internals of one R2DBC driver. Each method takes the driver's own connection, and throws a
- * {@link ReflectiveOperationException} if a member is missing. Its caller then warns.
+ * Reflective access to one R2DBC driver, for operations that R2DBC lacks. Implementations are stateless, and
+ * {@link R2dbcDrivers} lists them.
+ *
+ * <p>A {@code connection} parameter is the driver's connection, without any pool wrapper. A method throws a
+ * {@link ReflectiveOperationException} if the driver's version lacks a member, which its caller turns into a warning.
  */
 interface R2dbcDriver {
 
-    /** Tells whether a connection, a factory or their metadata belong to this driver. */
-    boolean owns(Object part);
+    /** Returns whether a connection, a factory or their metadata belong to this driver. */
+    boolean owns(Object object);
 
-    /** Returns the current connection of Reactor Netty, on which all known drivers build. */
+    /** Returns the Reactor Netty connection that the driver currently uses, or null if there is none. */
     @Nullable
-    Object transport(Connection bare) throws ReflectiveOperationException;
+    Object transport(Connection connection) throws ReflectiveOperationException;
 
-    /** Tells whether the driver never replaces the session behind this connection. */
-    default boolean keepsSession(Connection bare) throws ReflectiveOperationException {
+    /** Returns whether the driver never replaces the session behind this connection. */
+    default boolean keepsSession(Connection connection) throws ReflectiveOperationException {
         return true;
     }
 }

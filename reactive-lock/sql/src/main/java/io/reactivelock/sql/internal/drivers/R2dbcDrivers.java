@@ -3,11 +3,11 @@ package io.reactivelock.sql.internal.drivers;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Wrapped;
 import java.util.List;
-import java.util.Optional;
 
 /**
- * The questions that concern all R2DBC drivers. Each driver has one {@link R2dbcDriver}, and this class warns once of
- * each part that is hidden.
+ * Identifies the R2DBC driver behind a connection, and inspects the connection through its {@link R2dbcDriver}. The
+ * guard uses the answers to skip work that only wrappers or reconnecting drivers need. Drivers are recognised by
+ * package name, because each of them is optional. Thread-safe.
  */
 public final class R2dbcDrivers {
     private static final List<R2dbcDriver> ALL = List.of(
@@ -18,17 +18,19 @@ public final class R2dbcDrivers {
 
     private R2dbcDrivers() {}
 
-    /** Tells whether a connection or a factory is that of a known driver for PostgreSQL, MariaDB or MySQL. */
-    public static boolean isDriverObject(Object part) {
-        return R2dbcPostgresInternals.DRIVER.owns(part) || isMariaDbObject(part) || R2dbcMySqlInternals.DRIVER.owns(part);
+    /** Returns whether a connection or factory is a PostgreSQL, MariaDB or MySQL driver's own, and not a wrapper. */
+    public static boolean isDriverObject(Object object) {
+        return R2dbcPostgresInternals.DRIVER.owns(object)
+                || isMariaDbObject(object)
+                || R2dbcMySqlInternals.DRIVER.owns(object);
     }
 
-    /** Tells whether a connection, a factory or their metadata belong to r2dbc-mariadb. */
-    public static boolean isMariaDbObject(Object part) {
-        return R2dbcMariaDbInternals.DRIVER.owns(part);
+    /** Returns whether a connection, a factory or their metadata belong to r2dbc-mariadb. */
+    public static boolean isMariaDbObject(Object object) {
+        return R2dbcMariaDbInternals.DRIVER.owns(object);
     }
 
-    /** Tells whether a connection has anything but r2dbc-pool around such a driver. */
+    /** Returns whether anything other than r2dbc-pool wraps the driver's connection, or the driver is unknown. */
     public static boolean hasWrapper(Object connection) {
         if (connection.getClass().getName().startsWith("io.r2dbc.pool.") && connection instanceof Wrapped<?> pooled) {
             return hasWrapper(pooled.unwrap());
@@ -36,25 +38,25 @@ public final class R2dbcDrivers {
         return !isDriverObject(connection);
     }
 
-    /** Tells whether a connection is known to keep its session, which r2dbc-mariadb replaces with several hosts. */
+    /**
+     * Returns whether the connection is known to stay on one server session. With a multi-host URL, r2dbc-mariadb
+     * reconnects silently.
+     */
     public static boolean keepsSession(Connection connection) {
-        Connection bare = PooledConnections.unwrap(connection);
+        Connection unwrapped = PooledConnections.unwrap(connection);
         return DriverParts.RECONNECTS
-                .reach(bare, () -> of(bare).keepsSession(bare))
+                .reach(unwrapped, () -> of(unwrapped).keepsSession(unwrapped))
                 .orElse(false);
     }
 
-    static Optional<DriverSocket> wire(Connection bare) {
-        return DriverParts.SOCKET.reach(bare, () -> NettySocket.ofReactor(of(bare).transport(bare)));
-    }
-
-    private static R2dbcDriver of(Connection bare) throws ClassNotFoundException {
+    /** Returns the connection's driver. For an unknown one it throws, so that {@code HiddenPart.reach} warns. */
+    static R2dbcDriver of(Connection unwrapped) throws ClassNotFoundException {
         for (R2dbcDriver driver : ALL) {
-            if (driver.owns(bare)) {
+            if (driver.owns(unwrapped)) {
                 return driver;
             }
         }
         throw new ClassNotFoundException(
-                "no known driver is behind " + bare.getClass().getName());
+                "no known driver is behind " + unwrapped.getClass().getName());
     }
 }

@@ -11,36 +11,40 @@ import io.reactivelock.shared.internal.ForeignType;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The internals of r2dbc-mariadb. With several hosts, its client delegates to the client of one of them. */
+/**
+ * Reads the network connection, session id and options of r2dbc-mariadb 1.3 and 1.4 by reflection, for
+ * {@link R2dbcDrivers} and {@link MySqlDrivers}. With a multi-host URL, the connection's client delegates to the client
+ * of the current host. Stateless.
+ */
 final class R2dbcMariaDbInternals implements R2dbcDriver {
     static final R2dbcMariaDbInternals DRIVER = new R2dbcMariaDbInternals();
 
-    private static final ForeignType CONNECTIONS = named("org.mariadb.r2dbc.MariadbConnection");
-    private static final ForeignMember CLIENT = field(CONNECTIONS, "client");
-    private static final ForeignMember THREAD_ID = method(CONNECTIONS, "getThreadId");
+    private static final ForeignType CONNECTION_TYPE = named("org.mariadb.r2dbc.MariadbConnection");
+    private static final ForeignMember CLIENT = field(CONNECTION_TYPE, "client");
+    private static final ForeignMember THREAD_ID = method(CONNECTION_TYPE, "getThreadId");
 
-    private static final ForeignType OF_SEVERAL_HOSTS = named("org.mariadb.r2dbc.client.FailoverClient");
-    private static final ForeignMember CURRENT = field(OF_SEVERAL_HOSTS, "client");
+    private static final ForeignType MULTI_HOST_CLIENT = named("org.mariadb.r2dbc.client.FailoverClient");
+    private static final ForeignMember CURRENT = field(MULTI_HOST_CLIENT, "client");
     private static final ForeignMember TRANSPORT = field(named("org.mariadb.r2dbc.client.SimpleClient"), "connection");
 
-    private static final ForeignMember OPTIONS_OF_CONNECTION = field(CONNECTIONS, "configuration");
-    private static final ForeignMember OPTIONS_OF_FACTORY =
+    private static final ForeignMember CONNECTION_OPTIONS = field(CONNECTION_TYPE, "configuration");
+    private static final ForeignMember FACTORY_OPTIONS =
             field(named("org.mariadb.r2dbc.MariadbConnectionFactory"), "configuration");
     private static final ForeignType OPTIONS = named("org.mariadb.r2dbc.MariadbConnectionConfiguration");
-    private static final ForeignMember JOINS_TEXTS = method(OPTIONS, "allowMultiQueries");
-    private static final ForeignMember REPLAYS = method(OPTIONS, "isTransactionReplay");
+    private static final ForeignMember ALLOW_MULTI_QUERIES = method(OPTIONS, "allowMultiQueries");
+    private static final ForeignMember TRANSACTION_REPLAY = method(OPTIONS, "isTransactionReplay");
 
     private R2dbcMariaDbInternals() {}
 
     @Override
-    public boolean owns(Object part) {
-        return part.getClass().getName().startsWith("org.mariadb.r2dbc.");
+    public boolean owns(Object object) {
+        return object.getClass().getName().startsWith("org.mariadb.r2dbc.");
     }
 
     @Override
-    public @Nullable Object transport(Connection bare) throws ReflectiveOperationException {
-        Object client = CLIENT.of(bare);
-        if (!hasSeveralHosts(client)) {
+    public @Nullable Object transport(Connection connection) throws ReflectiveOperationException {
+        Object client = CLIENT.of(connection);
+        if (!isMultiHost(client)) {
             return TRANSPORT.of(client);
         }
         AtomicReference<?> current = (AtomicReference<?>) CURRENT.of(client);
@@ -48,24 +52,26 @@ final class R2dbcMariaDbInternals implements R2dbcDriver {
     }
 
     @Override
-    public boolean keepsSession(Connection bare) throws ReflectiveOperationException {
-        Object client = CLIENT.of(bare);
-        return !hasSeveralHosts(client) && TRANSPORT.of(client) != null;
+    public boolean keepsSession(Connection connection) throws ReflectiveOperationException {
+        Object client = CLIENT.of(connection);
+        return !isMultiHost(client) && TRANSPORT.of(client) != null;
     }
 
-    private static boolean hasSeveralHosts(@Nullable Object client) {
-        return client != null && OF_SEVERAL_HOSTS.isInstance(client);
+    private static boolean isMultiHost(@Nullable Object client) {
+        return client != null && MULTI_HOST_CLIENT.isInstance(client);
     }
 
-    static @Nullable Number handshakeSessionId(Connection bare) throws ReflectiveOperationException {
-        return (Number) THREAD_ID.of(bare);
+    static @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        return (Number) THREAD_ID.of(connection);
     }
 
-    static boolean splitsBatches(Connection bare) throws ReflectiveOperationException {
-        return Boolean.FALSE.equals(JOINS_TEXTS.of(OPTIONS_OF_CONNECTION.of(bare)));
+    /** Returns whether the driver sends the statements of a {@code Batch} one by one, instead of as one SQL string. */
+    static boolean splitsBatches(Connection connection) throws ReflectiveOperationException {
+        return Boolean.FALSE.equals(ALLOW_MULTI_QUERIES.of(CONNECTION_OPTIONS.of(connection)));
     }
 
-    static boolean replaysTransactions(ConnectionFactory bare) throws ReflectiveOperationException {
-        return Boolean.TRUE.equals(REPLAYS.of(OPTIONS_OF_FACTORY.of(bare)));
+    /** Returns whether the driver reruns an open transaction after a reconnect. */
+    static boolean replaysTransactions(ConnectionFactory factory) throws ReflectiveOperationException {
+        return Boolean.TRUE.equals(TRANSACTION_REPLAY.of(FACTORY_OPTIONS.of(factory)));
     }
 }

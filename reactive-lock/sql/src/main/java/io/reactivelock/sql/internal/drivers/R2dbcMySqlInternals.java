@@ -12,47 +12,53 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The internals of r2dbc-mysql. */
+/**
+ * Reflective access to r2dbc-mysql 1.4.2 and 1.4.3: its network connection and session id, and the members that the
+ * workarounds in {@link MySqlDrivers} need. Thread-safe.
+ */
 final class R2dbcMySqlInternals implements R2dbcDriver {
     static final R2dbcMySqlInternals DRIVER = new R2dbcMySqlInternals();
 
     private static final ForeignMember CLIENT = field(named("io.asyncer.r2dbc.mysql.MySqlSimpleConnection"), "client");
 
-    private static final ForeignType CLIENTS = named("io.asyncer.r2dbc.mysql.client.Client");
-    private static final ForeignMember FORCED_CLOSE = method(CLIENTS, "forceClose");
-    private static final ForeignMember CONTEXT = method(CLIENTS, "getContext");
+    private static final ForeignType CLIENT_TYPE = named("io.asyncer.r2dbc.mysql.client.Client");
+    private static final ForeignMember FORCE_CLOSE = method(CLIENT_TYPE, "forceClose");
+    private static final ForeignMember CONTEXT = method(CLIENT_TYPE, "getContext");
     private static final ForeignMember ID =
             method(named("io.asyncer.r2dbc.mysql.ConnectionContext"), "getConnectionId");
 
-    private static final ForeignType ON_NETTY = named("io.asyncer.r2dbc.mysql.client.ReactorNettyClient");
-    private static final ForeignMember TRANSPORT = field(ON_NETTY, "connection");
-    private static final ForeignMember REQUESTS = field(ON_NETTY, "requestQueue");
+    private static final ForeignType NETTY_CLIENT = named("io.asyncer.r2dbc.mysql.client.ReactorNettyClient");
+    private static final ForeignMember TRANSPORT = field(NETTY_CLIENT, "connection");
+    private static final ForeignMember REQUESTS = field(NETTY_CLIENT, "requestQueue");
     private static final ForeignMember QUEUE = field(named("io.asyncer.r2dbc.mysql.client.RequestQueue"), "queue");
 
     private R2dbcMySqlInternals() {}
 
     @Override
-    public boolean owns(Object part) {
-        return part.getClass().getName().startsWith("io.asyncer.r2dbc.mysql.");
+    public boolean owns(Object object) {
+        return object.getClass().getName().startsWith("io.asyncer.r2dbc.mysql.");
     }
 
     @Override
-    public @Nullable Object transport(Connection bare) throws ReflectiveOperationException {
-        return TRANSPORT.of(CLIENT.of(bare));
+    public @Nullable Object transport(Connection connection) throws ReflectiveOperationException {
+        return TRANSPORT.of(CLIENT.of(connection));
     }
 
-    static @Nullable Number handshakeSessionId(Connection bare) throws ReflectiveOperationException {
-        return (Number) ID.of(CONTEXT.of(CLIENT.of(bare)));
+    static @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        return (Number) ID.of(CONTEXT.of(CLIENT.of(connection)));
     }
 
-    /** Returns a close that does not wait for the running statement. */
-    static @Nullable Mono<?> forcedClose(Connection bare) throws ReflectiveOperationException {
-        return (Mono<?>) FORCED_CLOSE.of(CLIENT.of(bare));
+    /** Returns a {@code Mono} that closes the connection without waiting for the running statement. */
+    static @Nullable Mono<?> forceClose(Connection connection) throws ReflectiveOperationException {
+        return (Mono<?>) FORCE_CLOSE.of(CLIENT.of(connection));
     }
 
-    /** Wraps the queue of requests, so that those which are waiting stay. Returns false if it was wrapped before. */
-    static boolean synchronizeQueue(Connection bare) throws ReflectiveOperationException {
-        Object requests = Objects.requireNonNull(REQUESTS.of(CLIENT.of(bare)), "the driver's queue");
+    /**
+     * Makes the driver's single-producer request queue thread-safe. The queue is wrapped rather than replaced, to keep
+     * the requests that are already waiting. Returns false if it was wrapped before.
+     */
+    static boolean synchronizeQueue(Connection connection) throws ReflectiveOperationException {
+        Object requests = Objects.requireNonNull(REQUESTS.of(CLIENT.of(connection)), "the driver's queue");
         synchronized (requests) {
             Queue<?> queue = (Queue<?>) Objects.requireNonNull(QUEUE.of(requests), "the driver's queue");
             if (queue instanceof SynchronizedQueue) {
@@ -61,11 +67,5 @@ final class R2dbcMySqlInternals implements R2dbcDriver {
             QUEUE.set(requests, new SynchronizedQueue<>(queue));
             return true;
         }
-    }
-
-    /** Tells whether an error without a number reports a broken connection. The first is that of Reactor Netty. */
-    static boolean isClosed(Throwable error) {
-        return error.getClass().getSimpleName().equals("AbortedException")
-                || (error instanceof IllegalStateException && "Request queue was disposed".equals(error.getMessage()));
     }
 }

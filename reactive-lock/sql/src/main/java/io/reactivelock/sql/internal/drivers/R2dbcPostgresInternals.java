@@ -9,7 +9,10 @@ import io.reactivelock.shared.internal.ForeignMember;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The internals of r2dbc-postgresql. {@link PostgresDrivers} uses its public API. */
+/**
+ * Reads the network connection and backend process id of r2dbc-postgresql 1.0.9 to 1.1 by reflection, so that a dead
+ * connection can be detected and reset. {@link PostgresDrivers} has the features of the driver's public API. Stateless.
+ */
 final class R2dbcPostgresInternals implements R2dbcDriver {
     static final R2dbcPostgresInternals DRIVER = new R2dbcPostgresInternals();
 
@@ -21,17 +24,17 @@ final class R2dbcPostgresInternals implements R2dbcDriver {
     private R2dbcPostgresInternals() {}
 
     @Override
-    public boolean owns(Object part) {
-        return part.getClass().getName().startsWith("io.r2dbc.postgresql.");
+    public boolean owns(Object object) {
+        return object.getClass().getName().startsWith("io.r2dbc.postgresql.");
     }
 
     @Override
-    public @Nullable Object transport(Connection bare) throws ReflectiveOperationException {
-        return TRANSPORT.of(CLIENT.of(bare));
+    public @Nullable Object transport(Connection connection) throws ReflectiveOperationException {
+        return TRANSPORT.of(CLIENT.of(connection));
     }
 
-    static @Nullable Number handshakeSessionId(Connection bare) throws ReflectiveOperationException {
-        Optional<?> id = (Optional<?>) PROCESS_ID.of(CLIENT.of(bare));
+    static @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        Optional<?> id = (Optional<?>) PROCESS_ID.of(CLIENT.of(connection));
         return id == null ? null : (Number) id.orElse(null);
     }
 }

@@ -7,7 +7,10 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.shared.internal.ForeignMember;
 import org.jspecify.annotations.Nullable;
 
-/** The internals of r2dbc-mssql. */
+/**
+ * Reads the network connection of r2dbc-mssql 1.0.4 to 1.0.7 by reflection, so that {@link PooledConnections#abort} can
+ * reset its socket. Stateless.
+ */
 final class R2dbcSqlServerInternals implements R2dbcDriver {
     static final R2dbcSqlServerInternals DRIVER = new R2dbcSqlServerInternals();
 
@@ -18,12 +21,12 @@ final class R2dbcSqlServerInternals implements R2dbcDriver {
     private R2dbcSqlServerInternals() {}
 
     @Override
-    public boolean owns(Object part) {
-        return part.getClass().getName().startsWith("io.r2dbc.mssql.");
+    public boolean owns(Object object) {
+        return object.getClass().getName().startsWith("io.r2dbc.mssql.");
     }
 
     @Override
-    public @Nullable Object transport(Connection bare) throws ReflectiveOperationException {
-        return TRANSPORT.of(CLIENT.of(bare));
+    public @Nullable Object transport(Connection connection) throws ReflectiveOperationException {
+        return TRANSPORT.of(CLIENT.of(connection));
     }
 }

@@ -5,36 +5,40 @@ import java.util.Iterator;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
-/** Lets several threads use a queue that was made for one producer and one consumer. It keeps that queue's capacity. */
+/**
+ * Makes a single-producer, single-consumer queue safe for several threads, except for iteration. It keeps that queue's
+ * contents and capacity. {@link MySqlDrivers#repairQueue} puts it around the request queue of r2dbc-mysql 1.4.3, which
+ * can otherwise lose a request.
+ */
 final class SynchronizedQueue<T> extends AbstractQueue<T> {
-    private final Queue<T> queue;
+    private final Queue<T> delegate;
 
-    SynchronizedQueue(Queue<T> queue) {
-        this.queue = queue;
+    SynchronizedQueue(Queue<T> delegate) {
+        this.delegate = delegate;
     }
 
     @Override
     public synchronized boolean offer(T element) {
-        return queue.offer(element);
+        return delegate.offer(element);
     }
 
     @Override
     public synchronized @Nullable T poll() {
-        return queue.poll();
+        return delegate.poll();
     }
 
     @Override
     public synchronized @Nullable T peek() {
-        return queue.peek();
+        return delegate.peek();
     }
 
     @Override
     public synchronized int size() {
-        return queue.size();
+        return delegate.size();
     }
 
     @Override
     public Iterator<T> iterator() {
-        return queue.iterator();
+        return delegate.iterator();
     }
 }

@@ -8,28 +8,30 @@ import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
 /**
- * A {@code timeout} operator that uses {@link ReplyTimeouts}. Reactor's operator schedules a timer task for each call.
+ * The operator behind {@link ReplyTimeouts#limit}. Like {@code Mono.timeout}, it cancels a slow source and signals a
+ * {@code TimeoutException} on the timer's thread. Unlike that operator, it schedules no task for each subscription.
  */
-final class ReplyLimit<T> extends MonoOperator<T, T> {
+final class MonoReplyTimeout<T> extends MonoOperator<T, T> {
     private final ReplyTimeouts timeouts;
 
-    ReplyLimit(Mono<T> source, ReplyTimeouts timeouts) {
+    MonoReplyTimeout(Mono<T> source, ReplyTimeouts timeouts) {
         super(source);
         this.timeouts = timeouts;
     }
 
     @Override
     public void subscribe(CoreSubscriber<? super T> actual) {
-        source.subscribe(new Limited<>(actual, timeouts));
+        source.subscribe(new TimeoutSubscriber<>(actual, timeouts));
     }
 
-    /** Terminates on the reply, the timeout or a cancel, whichever comes first. */
-    private static final class Limited<T> extends ReplyTimeouts.Wait implements CoreSubscriber<T>, Subscription {
+    /** Terminates on the reply, the timeout or a cancellation. {@link ReplyTimeouts#end} decides which came first. */
+    private static final class TimeoutSubscriber<T> extends ReplyTimeouts.Wait
+            implements CoreSubscriber<T>, Subscription {
         private final CoreSubscriber<? super T> actual;
         private final ReplyTimeouts timeouts;
         private Subscription source = Operators.emptySubscription();
 
-        Limited(CoreSubscriber<? super T> actual, ReplyTimeouts timeouts) {
+        TimeoutSubscriber(CoreSubscriber<? super T> actual, ReplyTimeouts timeouts) {
             this.actual = actual;
             this.timeouts = timeouts;
         }

@@ -7,34 +7,30 @@ import jdk.net.ExtendedSocketOptions;
 import reactor.util.Loggers;
 
 /**
- * The settings with which TCP fails a connection 30 s after the last packet of its peer. The idle time comes last,
- * because Linux then counts the silence so far.
+ * The TCP keep-alive options that fail a connection 30 s after the peer's last packet: 10 s of idle time, then four
+ * probes 5 s apart. {@link JdbcSocket} and {@link NettySocket} set them in declaration order. The idle time comes last,
+ * because Linux counts the time that has already passed, and may start probing at once.
  */
-enum KeepAliveTime {
+enum KeepAliveOption {
     INTERVAL("TCP_KEEPINTVL", 5),
     COUNT("TCP_KEEPCNT", 4),
     IDLE("TCP_KEEPIDLE", 10);
 
     private static final AtomicBoolean HAS_WARNED = new AtomicBoolean();
 
-    private final String nativeName;
-    private final int value;
+    /** The option's name in Netty's native transports. */
+    final String nativeName;
 
-    KeepAliveTime(String nativeName, int value) {
+    /** A time in seconds, or the number of probes. */
+    final int value;
+
+    KeepAliveOption(String nativeName, int value) {
         this.nativeName = nativeName;
         this.value = value;
     }
 
-    String nativeName() {
-        return nativeName;
-    }
-
-    int value() {
-        return value;
-    }
-
     /** Returns the JDK's option, unless the runtime lacks the module {@code jdk.net}. */
-    Optional<SocketOption<Integer>> ofJdk() {
+    Optional<SocketOption<Integer>> jdkOption() {
         try {
             return Optional.of(
                     switch (this) {
@@ -44,7 +40,7 @@ enum KeepAliveTime {
                     });
         } catch (NoClassDefFoundError withoutModule) {
             if (!HAS_WARNED.getAndSet(true)) {
-                Loggers.getLogger(KeepAliveTime.class)
+                Loggers.getLogger(KeepAliveOption.class)
                         .warn("The Java module jdk.net is missing, so the guard may find a dead connection only at its"
                                 + " silenceLimit. Start Java with --add-modules jdk.net.");
             }
