@@ -13,9 +13,9 @@ import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.fencing.r2dbc.internal.BindRecorder;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
-import io.reactivelock.fencing.r2dbc.internal.RecordedBinds;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -24,7 +24,10 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The {@link SqlGuard} on R2DBC, with the leases of the Reactor Context. */
+/**
+ * The guard that {@link R2dbcFencingGuard#create} returns. It adapts R2DBC's types to the driver-independent
+ * {@link SqlGuard}, and takes the lease from the Reactor Context when a call has no token. Thread-safe.
+ */
 final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     private final ConnectionFactory factory;
     private final FencingGuardOptions options;
@@ -67,28 +70,31 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
         Objects.requireNonNull(locks, "locks");
         Objects.requireNonNull(work, "work");
         GrantRetry first = GrantRetry.first(request, options);
-        // only withLock lets a backend in the same database advance the fence with the grant
+        // Only withLock lets a lock backend in the same database advance the fence with the grant.
         return Mono.defer(() -> guard.advancesInWrite()
-                ? grant(locks, first, work)
+                ? acquireAndWrite(locks, first, work)
                 : withLock(locks, request, lease -> write(lease.name(), lease.token(), whileValid(lease, work))));
     }
 
-    private <T> Mono<T> grant(
+    /**
+     * Acquires the lock, and advances and writes in one transaction. {@link GrantRetry} decides whether to try again.
+     */
+    private <T> Mono<T> acquireAndWrite(
             LockClient locks, GrantRetry grant, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         return locks.<T>withLock(
                         grant.request(),
                         lease -> guard.<T>advanceAndWrite(grant, lease.token(), whileValid(lease, work)))
-                .onErrorResume(error -> grant.failed(error, next -> grant(locks, next, work), Mono::error));
+                .onErrorResume(error -> grant.failed(error, next -> acquireAndWrite(locks, next, work), Mono::error));
     }
 
-    /** Starts no work on a lease that has ended during the wait for the fence. */
+    /** Wraps the work, so that it does not start if the lease has ended during the wait for the fence. */
     private static <T> Function<Connection, Publisher<? extends T>> whileValid(
             Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         return connection ->
                 lease.isValid() ? work.apply(connection) : lease.failIfLost().then(Mono.empty());
     }
 
-    /** Records the lease, because a backend in the same database can have advanced it with the grant. */
+    /** Wraps the work to register its lease as fenced. A backend in the same database advances without this guard. */
     private <P> Function<Lease, P> fenced(Function<? super Lease, ? extends P> work) {
         Objects.requireNonNull(work, "work");
         return lease -> {
@@ -193,12 +199,12 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
 
     @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, UnaryOperator<Statement> bind) {
-        return RecordedBinds.run(guard.update(resource, token, sql), bind);
+        return BindRecorder.run(guard.update(resource, token, sql), bind);
     }
 
     @Override
     public Mono<Long> update(RowFence rows, String key, FencingToken token, String sql, UnaryOperator<Statement> bind) {
-        return RecordedBinds.run(guard.update(rows, key, token, sql), bind);
+        return BindRecorder.run(guard.update(rows, key, token, sql), bind);
     }
 
     @Override

@@ -86,11 +86,11 @@ public interface R2dbcFencingGuard extends FencingGuard {
 
     /**
      * Verifies that the session finds all tables and functions that this version of the guard needs, and that the
-     * triggers of the fences are enabled. Changes nothing, and needs no privilege on these objects. A missing right
+     * triggers of the fences are enabled. Changes nothing, and needs no privilege on these objects. A missing privilege
      * that only some programs need causes a warning.
      *
      * <p>An object can be missing before the first {@link #createSchema} or after a library upgrade. The call then
-     * signals a permanent {@link FencingGuardException} that names the object and the remedy. A transient exception
+     * signals a permanent {@link FencingGuardException} that names the object and the fix. A transient exception
      * means that the database did not reply, and says nothing about the schema.
      *
      * @return completion if nothing is missing. The default implementation signals
@@ -170,7 +170,7 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
      * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
      *
-     * <p>Read inside the work, through its connection. On PostgreSQL, the transaction then advances the fence itself,
+     * <p>Read inside the work, through its connection. The transaction then usually advances the fence itself,
      * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
      * most once.
      *
@@ -198,7 +198,7 @@ public interface R2dbcFencingGuard extends FencingGuard {
      *
      * <p>The work's connection ends with the work. A statement that is subscribed later, as after {@code cache()} or a
      * detached {@code subscribe()}, fails with a permanent {@link FencingGuardException} and logs a warning. The commit
-     * waits for the statements that are still running, up to the reply timeout. The connection refuses to begin, commit
+     * waits for the statements that are still running, up to the reply timeout. The connection cannot begin, commit
      * or roll back, and ignores {@code close()}.
      *
      * <p>The work must use the given connection for this resource. A nested {@code write}, {@code writeOnce},

@@ -11,6 +11,7 @@ import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.lang.ref.WeakReference;
 import java.lang.reflect.Proxy;
 import java.util.Map;
@@ -25,34 +26,36 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Fences the connections that an application borrows under a fenced lease. A framework routes the {@code create()} of
- * its factory through this class. Thread-safe. (E23)
+ * Wraps the connections that an application checks out under a fenced lease, so that their transactions check the
+ * lease's token. A lease is fenced once a guard has advanced a fence to its token. The Spring starter routes
+ * {@code ConnectionFactory.create()} through one instance for each pool. Thread-safe. (E23)
  */
 public final class CheckedConnections {
-    /** By the driver's factory, so that pools and proxies around one database share their leases. */
+    /** The fenced leases by the driver's factory, so that all pools and proxies around one database share them. */
     private static final Map<ConnectionFactory, WeakReference<FencedLeases<Connection>>> LEASES = new WeakHashMap<>();
 
     private final ConnectionFactory factory;
     private final boolean isOneDatabase;
     private final FencedLeases<Connection> leases;
-    private final Function<ContextView, @Nullable Object> scope;
-    private final ReplyTimeouts firstLook = Abandonment.newTimer();
+    private final Function<ContextView, @Nullable Object> frameworkTransaction;
+    private final ReplyTimeouts leakTimer = ConnectionLeakDetector.newTimer();
 
-    /** Serves the leases that the guard of another pool has fenced. */
-    private volatile @Nullable SqlGuard<Connection> follower;
+    /** The guard for leases that the guard of another pool has fenced. It is created on first use. */
+    private volatile @Nullable SqlGuard<Connection> secondaryGuard;
 
     /**
-     * @param scope returns the context of a framework's transaction, if the borrower has one. Such a framework can lose
-     *     a connection, so the guard closes one that stays unused after the end of its lease
+     * @param frameworkTransaction returns the framework's transaction context in a subscriber's Context, or null. A
+     *     framework can leak its connection, so {@link ConnectionLeakDetector} watches it
      */
-    public CheckedConnections(ConnectionFactory factory, Function<ContextView, @Nullable Object> scope) {
+    public CheckedConnections(ConnectionFactory factory, Function<ContextView, @Nullable Object> frameworkTransaction) {
         this.factory = factory;
         this.isOneDatabase = isOneDatabase(factory);
         this.leases = leasesOf(factory);
-        this.scope = scope;
+        this.frameworkTransaction = frameworkTransaction;
         leases.use();
     }
 
+    /** Returns the registry of the leases that are fenced in the factory's database. */
     public static synchronized FencedLeases<Connection> leasesOf(ConnectionFactory factory) {
         ConnectionFactory database = PooledConnections.unwrap(factory);
         WeakReference<FencedLeases<Connection>> known = LEASES.get(database);
@@ -64,21 +67,23 @@ public final class CheckedConnections {
         return leases;
     }
 
-    /** Returns the factory's own connection, unless the subscriber has a fenced lease. */
+    /**
+     * Checks out a connection, and wraps it if the subscriber's Context has a lease that is fenced in this database.
+     */
     public Mono<Connection> create(Publisher<? extends Connection> request) {
         return Mono.deferContextual(context -> {
             FencedLeases.Chain<Connection> chain = leases.in(context);
             if (chain == null) {
                 return Mono.fromDirect(request);
             }
-            // A factory below a pool must not check the same connection.
+            // The exemption keeps a fenced factory inside the pool from wrapping the same connection again.
             return new ConnectionAcquisition(
                     Mono.<Connection>fromDirect(request).contextWrite(ConnectionTemplate::exempt),
                     chain.limit(Mono.never()),
                     connection -> Mono.just(
-                            leased(connection) != null
+                            unwrapFenced(connection) != null
                                     ? connection
-                                    : LeasedHandle.of(lease(connection, chain, context))));
+                                    : FencedConnectionHandler.of(fence(connection, chain, context))));
         });
     }
 
@@ -87,12 +92,12 @@ public final class CheckedConnections {
         return FencedLeases.anywhere(context);
     }
 
-    /** Tells whether the factory is a driver's, or wraps one, so that all its connections lead to one database. */
+    /** Returns whether the factory is a driver's, or wraps one, so that all its connections lead to one database. */
     public static boolean isOneDatabase(ConnectionFactory factory) {
-        return R2dbcPool.hasDriver(factory);
+        return R2dbcDrivers.isDriverObject(PooledConnections.unwrap(factory));
     }
 
-    /** Tells whether {@link #create} suffices for some tokens, because each connection leads to their fences. */
+    /** Returns whether {@link #create} suffices, because every connection reaches fences that have these tokens. */
     public boolean hasAdvanced(SortedMap<String, FencingToken> tokens) {
         for (FencingToken token : tokens.values()) {
             if (!leases.has(token)) {
@@ -103,7 +108,8 @@ public final class CheckedConnections {
     }
 
     /**
-     * Acquires a connection for a holder within the silence limit. A cancellation does not interrupt the preparation.
+     * Checks out a connection for a lock holder, and waits for the pool for at most the {@code silenceLimit}. A
+     * cancellation does not interrupt the preparation.
      *
      * @param prepare may call {@link #follow}, and must close the connection if it fails
      */
@@ -116,56 +122,59 @@ public final class CheckedConnections {
     }
 
     /**
-     * Fences a connection inside {@link #acquire}, under leases that may have advanced only in other databases. An
-     * error closes the connection.
+     * Advances this database's fences to tokens that may only have reached other databases, and wraps the connection.
+     * Call it inside {@link #acquire}. An error closes the connection.
      */
     public Mono<Connection> follow(Connection borrowed, SortedMap<String, FencingToken> tokens) {
         return Mono.deferContextual(context -> {
             FencedLeases.Chain<Connection> chain = chain(tokens, context);
-            FencedR2dbcConnection leased = lease(borrowed, chain, context);
-            return leased.follow(tokens)
-                    .onErrorResume(e -> leased.close().then(Mono.error(e)))
+            FencedR2dbcConnection fenced = fence(borrowed, chain, context);
+            return fenced.submit(fenced.controller::advanceMissingTokens)
+                    .onErrorResume(e -> fenced.close().then(Mono.error(e)))
                     .then(Mono.fromSupplier(() -> {
                         tokens.forEach(chain.guard()::fenced);
-                        return LeasedHandle.of(leased);
+                        return FencedConnectionHandler.of(fenced);
                     }));
         });
     }
 
-    private FencedR2dbcConnection lease(
+    private FencedR2dbcConnection fence(
             Connection borrowed, FencedLeases.Chain<Connection> chain, ContextView context) {
-        return new FencedR2dbcConnection(borrowed, chain, scope.apply(context) == null ? null : firstLook);
+        return new FencedR2dbcConnection(
+                borrowed, chain, frameworkTransaction.apply(context) == null ? null : leakTimer);
     }
 
     private FencedLeases.Chain<Connection> chain(SortedMap<String, FencingToken> tokens, ContextView context) {
-        SqlGuard<Connection> guard = follower;
+        SqlGuard<Connection> guard = secondaryGuard;
         if (guard == null) {
             FencingGuardOptions options = FencedLeases.optionsOf(Objects.requireNonNull(tokens.get(tokens.firstKey())));
             guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), LeaseLookup.IN_CONTEXT);
-            follower = guard;
+            secondaryGuard = guard;
         }
         return new FencedLeases.Chain<>(guard, tokens, Context.of(context).delete(ConnectionTemplate.class));
     }
 
-    /** Tells whether the commits of a connection are checked against a token. */
+    /** Returns whether the commits of a connection are checked against a token. */
     public static boolean checks(Connection connection, FencingToken token) {
-        FencedR2dbcConnection leased = leased(connection);
-        return leased != null && leased.has(token);
+        FencedR2dbcConnection fenced = unwrapFenced(connection);
+        return fenced != null && fenced.leases.tokens().containsValue(token);
     }
 
-    /** Runs the application's own check on a connection, and lets a leased one note it. */
+    /** Runs an explicit {@code guard.check}. A fenced connection queues it behind its earlier requests. */
     public static Mono<Void> check(Connection connection, Function<Connection, Mono<Void>> check) {
-        FencedR2dbcConnection leased = leased(Objects.requireNonNull(connection, "connection"));
-        return leased == null ? check.apply(connection) : leased.ownCheck(check);
+        FencedR2dbcConnection fenced = unwrapFenced(Objects.requireNonNull(connection, "connection"));
+        Mono<Void> request = check.apply(fenced == null ? connection : fenced.delegate);
+        return fenced == null ? request : fenced.submit(() -> fenced.controller.runExplicitCheck(request));
     }
 
-    static @Nullable FencedR2dbcConnection leased(Connection connection) {
+    /** Returns the fenced connection behind any number of wrappers, or null if there is none. */
+    static @Nullable FencedR2dbcConnection unwrapFenced(Connection connection) {
         if (Proxy.isProxyClass(connection.getClass())
-                && Proxy.getInvocationHandler(connection) instanceof LeasedHandle handle) {
+                && Proxy.getInvocationHandler(connection) instanceof FencedConnectionHandler handle) {
             return handle.connection();
         }
         return connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner
-                ? leased(inner)
+                ? unwrapFenced(inner)
                 : null;
     }
 }

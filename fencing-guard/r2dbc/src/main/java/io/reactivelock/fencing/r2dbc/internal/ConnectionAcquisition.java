@@ -16,10 +16,11 @@ import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
- * Acquires and prepares a connection for a lock holder, and keeps cancellations away from the pool. (G7)
+ * Checks out and prepares a connection for a lock holder, and hides cancellations from the pool. (G7)
+ * {@link CheckedConnections} returns it in place of the pool's publisher. Signals can arrive on any thread.
  *
- * <p>r2dbc-pool takes a connection back when its request is cancelled, even after it has emitted that connection, and
- * without closing its handle. Spring relies on this when a call is cancelled during {@code BEGIN}. A
+ * <p>r2dbc-pool 1.0 takes a connection back when its request is cancelled, even after it has emitted that connection,
+ * and without calling its close(). Spring relies on this when a call is cancelled during {@code BEGIN}. A
  * {@link FencedR2dbcConnection} could not notice it, so its own close must be the only way back to the pool.
  *
  * <pre>
@@ -29,7 +30,7 @@ import reactor.util.context.Context;
  * during the preparation                is closed after the preparation
  * inside onNext, as Flux.next() does    stays with the subscriber
  * later, and it was fenced here         is rolled back and closed, if it may belong to a pool
- * later, and it was not                 is left to its factory, which receives the cancellation
+ * later, and it is unfenced             is left to its factory, which receives the cancellation
  * </pre>
  */
 final class ConnectionAcquisition extends Mono<Connection> {
@@ -52,7 +53,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
 
     @Override
     public void subscribe(CoreSubscriber<? super Connection> actual) {
-        actual.onSubscribe(new Handover(actual));
+        actual.onSubscribe(new AcquisitionSubscriber(actual));
     }
 
     private enum State {
@@ -62,7 +63,8 @@ final class ConnectionAcquisition extends Mono<Connection> {
         ENDED
     }
 
-    private final class Handover implements CoreSubscriber<Connection>, Subscription {
+    /** One checkout. The atomic state decides whether the subscriber gets the connection, or it is closed. */
+    private final class AcquisitionSubscriber implements CoreSubscriber<Connection>, Subscription {
         private final CoreSubscriber<? super Connection> actual;
         private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
         private final Disposable.Swap timer = Disposables.swap();
@@ -71,7 +73,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
         private volatile @Nullable FencedR2dbcConnection fenced;
         private volatile @Nullable Thread deliveringThread;
 
-        Handover(CoreSubscriber<? super Connection> actual) {
+        AcquisitionSubscriber(CoreSubscriber<? super Connection> actual) {
             this.actual = actual;
         }
 
@@ -103,7 +105,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
         @Override
         public void onNext(Connection connection) {
             // A connection that is passed on unchanged may be shared, so only the factory below may close it.
-            fenced = connection == acquired ? null : CheckedConnections.leased(connection);
+            fenced = connection == acquired ? null : CheckedConnections.unwrapFenced(connection);
             if (!state.compareAndSet(State.ACQUIRING, State.DELIVERED)) {
                 cleanUp(connection.close());
                 return;

@@ -9,38 +9,42 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * One subscription to a request of a {@link FencedR2dbcConnection}. In its turn, it takes the guard's steps before the request,
- * and hands the request to its subscriber. The turn then passes on, unless the request has asked to keep it.
+ * One subscription to a request of a {@link FencedR2dbcConnection}. At the head of the {@link RequestQueue}, it runs
+ * the guard's preparation, such as the entry check, and delivers the request's publisher to the subscriber. It then
+ * releases the queue, unless {@link #holdQueue} was called.
+ *
+ * <p>Any thread may cancel. A request that is still waiting is then skipped. A preparation that has started runs to its
+ * end, but the request is not sent.
  */
 final class QueuedRequest {
     private final MonoSink<Flux<Object>> subscriber;
-    private volatile Runnable pass = () -> {};
-    private volatile boolean isWithdrawn;
-    private volatile boolean keepsTurn;
+    private volatile Runnable releaseQueue = () -> {};
+    private volatile boolean isCancelled;
+    private volatile boolean holdsQueue;
 
     QueuedRequest(MonoSink<Flux<Object>> subscriber) {
         this.subscriber = subscriber;
     }
 
     /**
-     * Waits for the turn.
+     * Joins the queue.
      *
-     * @param prepare takes the guard's steps, and ends with {@link #handOver}
+     * @param prepare runs at the head of the queue, and ends with {@link #deliver}
      */
-    void start(RequestQueue turns, Function<QueuedRequest, Mono<Void>> prepare) {
-        subscriber.onCancel(() -> isWithdrawn = true);
-        turns.take(ofTurn -> {
-            pass = ofTurn;
+    void enqueue(RequestQueue queue, Function<QueuedRequest, Mono<Void>> prepare) {
+        subscriber.onCancel(() -> isCancelled = true);
+        queue.acquire(release -> {
+            releaseQueue = release;
             Mono<Void> steps;
             try {
-                steps = isWithdrawn ? Mono.empty() : prepare.apply(this);
-            } catch (RuntimeException refusal) {
-                steps = Mono.error(refusal);
+                steps = isCancelled ? Mono.empty() : prepare.apply(this);
+            } catch (RuntimeException rejection) {
+                steps = Mono.error(rejection);
             }
             if (OptionalSteps.isNothing(steps)) {
                 end();
             } else {
-                steps.onErrorResume(error -> handOver(Flux.error(error)))
+                steps.onErrorResume(error -> deliver(Flux.error(error)))
                         .onErrorStop()
                         .subscribe(null, null, this::end, Context.of(subscriber.contextView()));
             }
@@ -51,21 +55,21 @@ final class QueuedRequest {
         return subscriber.contextView();
     }
 
-    /** Lets the subscriber subscribe to the request, so that the driver has it before the turn passes on. */
-    Mono<Void> handOver(Flux<Object> request) {
+    /** Emits the publisher. The subscriber subscribes at once, so the driver has the request before the next starts. */
+    Mono<Void> deliver(Flux<Object> request) {
         subscriber.success(request);
         return Mono.empty();
     }
 
-    /** Keeps the turn beyond the hand-over, and returns the action that passes it on. Call it during the hand-over. */
-    Runnable keep() {
-        keepsTurn = true;
-        return pass;
+    /** Keeps later requests waiting, and returns the action that lets them start. Call it during {@link #deliver}. */
+    Runnable holdQueue() {
+        holdsQueue = true;
+        return releaseQueue;
     }
 
     private void end() {
-        if (!keepsTurn) {
-            pass.run();
+        if (!holdsQueue) {
+            releaseQueue.run();
         }
     }
 }

@@ -17,13 +17,15 @@ import io.reactivelock.sql.internal.ProductNames;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
-import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** An application's {@link ConnectionFactory} as a source of sessions. */
+/**
+ * Adapts an application's {@link ConnectionFactory} to the driver-independent protocol: it chooses the SQL dialect,
+ * checks out connections, and extracts the codes of R2DBC errors. It does no pooling itself. Thread-safe.
+ */
 public final class R2dbcPool implements SqlPool<Connection> {
     private final ConnectionFactory factory;
     private final boolean isMySql;
@@ -40,11 +42,12 @@ public final class R2dbcPool implements SqlPool<Connection> {
                 new ReplyTimeouts(Objects.requireNonNull(options, "options").replyTimeout());
     }
 
+    /** Returns the runner through which a guard or a tool executes its calls on this factory. */
     public static CallRunner<Connection> runner(ConnectionFactory factory, FencingGuardOptions options) {
         return new CallRunner<>(new R2dbcPool(factory, options), options, CheckedConnections.leasesOf(factory));
     }
 
-    /** Tells whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. */
+    /** Returns whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. */
     public static boolean isMySql(ConnectionFactory factory) {
         try {
             return ProductNames.isMySql(factory.getMetadata().getName());
@@ -67,7 +70,7 @@ public final class R2dbcPool implements SqlPool<Connection> {
         return borrow(factory);
     }
 
-    /** Bypasses the pool, whose connections may all be waiting for the statement that is to be interrupted. */
+    /** Opens a connection outside the pool, whose connections may all be waiting for the statement to be cancelled. */
     @Override
     public Mono<SqlSession<Connection>> connectOutsidePool() {
         return borrow(PooledConnections.unwrap(factory));
@@ -76,10 +79,6 @@ public final class R2dbcPool implements SqlPool<Connection> {
     @Override
     public Object source() {
         return PooledConnections.unwrap(factory);
-    }
-
-    static boolean hasDriver(ConnectionFactory factory) {
-        return R2dbcDrivers.isDriverObject(PooledConnections.unwrap(factory));
     }
 
     private Mono<SqlSession<Connection>> borrow(ConnectionFactory from) {
@@ -97,24 +96,27 @@ public final class R2dbcPool implements SqlPool<Connection> {
         return timeouts;
     }
 
+    /** Returns an error's SQLSTATE, a substitute for a lost connection, or null if it is not a database error. */
     @Override
     public @Nullable String state(Throwable error) {
-        if (!(error instanceof R2dbcException answer)) {
+        if (!(error instanceof R2dbcException driverError)) {
             return isLost(error) ? FenceErrors.LOST : null;
         }
-        String state = answer.getSqlState();
+        String state = driverError.getSqlState();
         if (error instanceof R2dbcRollbackException && (state == null || !state.startsWith("40"))) {
-            // the driver raises this when COMMIT is answered with ROLLBACK: the work continued after an error
+            // r2dbc-postgresql raises this when COMMIT returns ROLLBACK, because the work continued after an error.
             return "25P02";
         }
         return state == null ? FenceErrors.LOST : state;
     }
 
-    /** The drivers report their own failures with a number below 1000, or with 9000. */
+    /**
+     * Returns MySQL's error number. Numbers below 1000, and 9000, come from the driver and count as a lost connection.
+     */
     @Override
     public int number(Throwable error) {
-        if (error instanceof R2dbcException answer) {
-            int number = answer.getErrorCode();
+        if (error instanceof R2dbcException driverError) {
+            int number = driverError.getErrorCode();
             return number < 1000 || number == 9000 ? MySqlErrors.LOST : number;
         }
         return isLost(error) ? MySqlErrors.LOST : MySqlErrors.NONE;

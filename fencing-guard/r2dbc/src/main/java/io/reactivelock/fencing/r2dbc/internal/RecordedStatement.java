@@ -17,94 +17,101 @@ import org.reactivestreams.Publisher;
 import reactor.core.Exceptions;
 
 /**
- * The calls that an application has made on a statement, so that each binding can run as a statement of its own. In
- * auto-commit, each binding needs its own checked commit, and no driver pauses between two of them.
+ * Records an application's calls on a {@link Statement}, so that it can be rebuilt for a retry, or split into one
+ * statement for each binding (set of parameters). In auto-commit, each binding needs its own commit check, and no
+ * driver pauses between bindings. {@link FencedConnectionHandler} calls it. Like a statement, it is not thread-safe.
  */
 final class RecordedStatement {
     private final FencedR2dbcConnection connection;
     private final String sql;
     private final UserStatement effects;
 
-    /** The calls for the binding that is still open, and those that concern all bindings. */
+    /** The {@code bind} and {@code bindNull} calls of the current binding. */
     private @Nullable Call binds;
 
+    /** The {@code fetchSize} and {@code returnGeneratedValues} calls, which apply to all bindings. */
     private @Nullable Call settings;
+
     private boolean isBound;
     private boolean isRepeatable = true;
     private boolean returnsKeys;
 
-    /** The bindings that {@code add} has closed, or null before the first. */
-    private @Nullable List<Binding> closed;
+    /** The bindings that {@code add} has saved, or null before the first. */
+    private @Nullable List<Binding> savedBindings;
 
     /** Whether the driver's statement may still have bindings that have already run as statements of their own. */
-    private boolean isSpent;
+    private boolean needsRebuild;
 
     private boolean wasExecuted;
 
-    /** A list that starts at the latest call. Most statements never need it, so it must cost little. */
+    /** A linked list of calls, the latest first. Most statements are never replayed, so recording must be cheap. */
     @SuppressWarnings("ArrayRecordComponent") // never compared, and the array is the proxy's own
     private record Call(
             Method method,
             @Nullable Object[] arguments,
             @Nullable Call earlier) {}
 
+    /** One set of parameters, and in auto-commit a separate statement to which they are already bound. */
     private record Binding(Call binds, @Nullable Statement statement) {}
 
     RecordedStatement(FencedR2dbcConnection connection, String sql) {
         this.connection = connection;
         this.sql = sql;
-        this.effects = connection.read(UserStatement.NONE, sql);
+        this.effects = connection.leases.guard().read(UserStatement.NONE, sql);
     }
 
     UserStatement effects() {
         return effects;
     }
 
-    /** Notes a call that the driver's statement has accepted. */
-    void note(Method method, @Nullable Object[] arguments) {
+    /** Records a call that the driver's statement has accepted. */
+    void record(Method method, @Nullable Object[] arguments) {
         switch (method.getName()) {
             case "bind", "bindNull" -> {
                 binds = new Call(method, arguments, binds);
                 isBound = true;
-                isRepeatable &= RecordedBinds.isRepeatable(arguments[1]);
+                isRepeatable &= BindRecorder.isRepeatable(arguments[1]);
             }
             case "fetchSize" -> settings = new Call(method, arguments, settings);
             case "returnGeneratedValues" -> {
                 settings = new Call(method, arguments, settings);
                 returnsKeys = true;
             }
-            case "add" -> closeBinding();
+            case "add" -> saveBinding();
             default -> {}
         }
     }
 
-    /**
-     * Binds at once in auto-commit, because a driver can copy a value that the application changes for the next
-     * binding. A transaction runs the driver's own statement, and would only pay for the copies.
-     */
-    private void closeBinding() {
+    /** Saves the current binding for {@code Statement.add}, and starts the next one. */
+    private void saveBinding() {
         if (binds == null) {
             return;
         }
-        if (closed == null) {
-            closed = new ArrayList<>();
+        if (savedBindings == null) {
+            savedBindings = new ArrayList<>();
         }
-        closed.add(binding(binds));
+        savedBindings.add(binding(binds));
         binds = null;
     }
 
+    /**
+     * Captures a binding. In auto-commit, it binds a separate statement at once, because the application may mutate a
+     * value for the next binding. A transaction runs the original statement, and needs no copy.
+     */
     private Binding binding(Call values) {
-        return new Binding(values, connection.isAutoCommit() ? repeat(values, connection.create(sql)) : null);
+        return new Binding(
+                values,
+                connection.controller.isAutoCommit() ? replay(values, connection.delegate.createStatement(sql)) : null);
     }
 
     /** Returns the request of {@code execute}, and throws what the driver throws for incomplete bindings. */
-    UserRequest execute(Statement ofDriver) {
-        Statement whole = isSpent ? rebuilt() : ofDriver;
-        UserRequest request = closed == null ? single(whole, binds, settings) : series(whole, closed);
-        // The drivers for MySQL use their bindings up, while r2dbc-postgresql keeps them for the next execution.
-        if (connection.session().pool().isMySql()) {
-            isSpent |= closed != null;
-            closed = null;
+    UserRequest execute(Statement delegate) {
+        Statement whole = needsRebuild ? rebuild() : delegate;
+        UserRequest request = savedBindings == null ? single(whole, binds, settings) : batch(whole, savedBindings);
+        // The MySQL drivers clear their bindings, while r2dbc-postgresql keeps them for the next execution.
+        if (connection.controller.session.pool().isMySql()) {
+            needsRebuild |= savedBindings != null;
+            savedBindings = null;
             binds = null;
         } else if (wasExecuted) {
             binds = withoutReplaced(binds);
@@ -113,7 +120,7 @@ final class RecordedStatement {
         return request;
     }
 
-    private UserRequest series(Statement whole, List<Binding> bindings) {
+    private UserRequest batch(Statement whole, List<Binding> bindings) {
         Publisher<?> all = whole.execute();
         List<Supplier<UserRequest>> parts = new ArrayList<>(bindings.size() + 1);
         bindings.forEach(binding -> parts.add(part(binding, settings)));
@@ -137,27 +144,28 @@ final class RecordedStatement {
         return kept;
     }
 
-    private Supplier<UserRequest> part(Binding binding, @Nullable Call ofAll) {
+    private Supplier<UserRequest> part(Binding binding, @Nullable Call options) {
         Statement bound = binding.statement();
-        return () ->
-                bound == null ? anew(binding.binds(), ofAll) : single(repeat(ofAll, bound), binding.binds(), ofAll);
+        return () -> bound == null
+                ? recreate(binding.binds(), options)
+                : single(replay(options, bound), binding.binds(), options);
     }
 
-    private UserRequest single(Statement statement, @Nullable Call values, @Nullable Call ofAll) {
-        Supplier<UserRequest> again = isRepeatable ? () -> anew(values, ofAll) : null;
-        return new UserRequest(statement, statement.execute(), effects, isBound, returnsKeys, List.of(), again);
+    private UserRequest single(Statement statement, @Nullable Call values, @Nullable Call options) {
+        Supplier<UserRequest> retry = isRepeatable ? () -> recreate(values, options) : null;
+        return new UserRequest(statement, statement.execute(), effects, isBound, returnsKeys, List.of(), retry);
     }
 
-    private UserRequest anew(@Nullable Call values, @Nullable Call ofAll) {
-        return single(repeat(ofAll, repeat(values, connection.create(sql))), values, ofAll);
+    private UserRequest recreate(@Nullable Call values, @Nullable Call options) {
+        return single(replay(options, replay(values, connection.delegate.createStatement(sql))), values, options);
     }
 
-    private Statement rebuilt() {
-        Statement whole = repeat(settings, connection.create(sql));
-        if (closed != null) {
-            closed.forEach(binding -> repeat(binding.binds(), whole).add());
+    private Statement rebuild() {
+        Statement whole = replay(settings, connection.delegate.createStatement(sql));
+        if (savedBindings != null) {
+            savedBindings.forEach(binding -> replay(binding.binds(), whole).add());
         }
-        return repeat(binds, whole);
+        return replay(binds, whole);
     }
 
     private static Deque<Call> inOrder(@Nullable Call latest) {
@@ -168,12 +176,13 @@ final class RecordedStatement {
         return calls;
     }
 
-    private static Statement repeat(@Nullable Call latest, Statement on) {
+    /** Replays recorded calls on a statement, in their original order. */
+    private static Statement replay(@Nullable Call latest, Statement statement) {
         try {
             for (Call call : inOrder(latest)) {
-                call.method().invoke(on, call.arguments());
+                call.method().invoke(statement, call.arguments());
             }
-            return on;
+            return statement;
         } catch (InvocationTargetException e) {
             throw Exceptions.propagate(e.getTargetException());
         } catch (IllegalAccessException e) {

@@ -6,7 +6,7 @@ import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
 import io.reactivelock.fencing.internal.session.Handle;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
-import io.reactivelock.fencing.r2dbc.internal.HeldResult.Held;
+import io.reactivelock.fencing.r2dbc.internal.BufferedResult.BufferedSegment;
 import java.lang.ref.Reference;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
@@ -20,51 +20,58 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.SynchronousSink;
 
-/** The application's view of a {@link HeldResult}. It has the interfaces and answers of the driver's result. */
+/**
+ * The invocation handler of the {@link Result} that an application gets from a {@link BufferedRequest}. The guard has
+ * already consumed the driver's result, so this class implements {@code map}, {@code flatMap}, {@code filter} and
+ * {@code getRowsUpdated} on a {@link BufferedResult}, as that driver would. It can be consumed once, on any thread.
+ */
 final class ReplayedResult extends Handle {
-    private final HeldResult result;
-    private final Driver driver;
+    private final BufferedResult result;
+    private final DriverKind driver;
 
-    /** The unfiltered view, whose collection shows that the application has dropped the result. */
-    private final ReplayedResult first;
+    /**
+     * The unfiltered result. Filtered views keep it reachable, so that {@link UnreadResultCleaner} frees nothing early.
+     */
+    private final ReplayedResult root;
 
     private final @Nullable Predicate<Result.Segment> filter;
     private final Runnable stopTracking;
 
-    private ReplayedResult(Object ofDriver, RequestBarrier gate, HeldResult result, Driver driver) {
-        super(ofDriver, gate);
+    private ReplayedResult(Object delegate, RequestBarrier gate, BufferedResult result, DriverKind driver) {
+        super(delegate, gate);
         this.result = result;
         this.driver = driver;
-        this.first = this;
+        this.root = this;
         this.filter = null;
-        this.stopTracking = result.hasRows() ? UnreadResults.track(this, result) : () -> {};
+        this.stopTracking = result.hasRows() ? UnreadResultCleaner.track(this, result) : () -> {};
     }
 
-    private ReplayedResult(ReplayedResult earlier, Predicate<Result.Segment> further) {
-        super(earlier.target, earlier.gate);
-        this.result = earlier.result;
-        this.driver = earlier.driver;
-        this.first = earlier.first;
-        this.filter = earlier.filter == null ? further : earlier.filter.and(further);
-        this.stopTracking = earlier.stopTracking;
+    private ReplayedResult(ReplayedResult parent, Predicate<Result.Segment> predicate) {
+        super(parent.target, parent.gate);
+        this.result = parent.result;
+        this.driver = parent.driver;
+        this.root = parent.root;
+        this.filter = parent.filter == null ? predicate : parent.filter.and(predicate);
+        this.stopTracking = parent.stopTracking;
     }
 
-    static Object of(Result ofDriver, RequestBarrier gate, HeldResult result, Driver driver) {
-        return new ReplayedResult(ofDriver, gate, result, driver).proxy(R2dbcHandle.INTERFACES);
+    static Object of(Result delegate, RequestBarrier gate, BufferedResult result, DriverKind driver) {
+        return new ReplayedResult(delegate, gate, result, driver).proxy(BarrierHandler.INTERFACES);
     }
 
-    /** Returns the segments behind a result, or null if that result is not replayed. */
-    static @Nullable HeldResult behind(Object result) {
-        return Proxy.isProxyClass(result.getClass()) && Proxy.getInvocationHandler(result) instanceof ReplayedResult own
-                ? own.result
+    /** Returns the buffer of a replayed result, or null for any other object. */
+    static @Nullable BufferedResult bufferOf(Object result) {
+        return Proxy.isProxyClass(result.getClass())
+                        && Proxy.getInvocationHandler(result) instanceof ReplayedResult replayed
+                ? replayed.result
                 : null;
     }
 
-    /** Frees a result that a cancel has kept from its subscriber. */
+    /** Frees a result that a cancelled subscriber has never received. */
     static void discard(Object result) {
-        HeldResult held = behind(result);
-        if (held != null) {
-            held.discard();
+        BufferedResult buffer = bufferOf(result);
+        if (buffer != null) {
+            buffer.discard();
         }
     }
 
@@ -74,12 +81,13 @@ final class ReplayedResult extends Handle {
         return switch (method.getName()) {
             case "getRowsUpdated" -> count().doFinally(result::readerEnded);
             case "filter" ->
-                new ReplayedResult(this, (Predicate<Result.Segment>) only(arguments)).proxy(R2dbcHandle.INTERFACES);
+                new ReplayedResult(this, (Predicate<Result.Segment>) requireFunction(arguments))
+                        .proxy(BarrierHandler.INTERFACES);
             case "flatMap" ->
-                flatMap((Function<Result.Segment, Publisher<?>>) only(arguments))
+                flatMap((Function<Result.Segment, Publisher<?>>) requireFunction(arguments))
                         .doFinally(result::readerEnded);
             case "map" -> {
-                Object function = only(arguments);
+                Object function = requireFunction(arguments);
                 yield map(method.getParameterTypes()[0] == BiFunction.class
                                 ? (BiFunction<Row, RowMetadata, ?>) function
                                 : (row, columns) -> ((Function<Row, ?>) function).apply(row))
@@ -89,7 +97,7 @@ final class ReplayedResult extends Handle {
         };
     }
 
-    private static Object only(@Nullable Object[] arguments) {
+    private static Object requireFunction(@Nullable Object[] arguments) {
         Object function = arguments[0];
         if (function == null) {
             throw new IllegalArgumentException("the function for a result must not be null");
@@ -97,17 +105,17 @@ final class ReplayedResult extends Handle {
         return function;
     }
 
-    /** Tells whether rows and OUT parameters are the same to the driver, and a result of rows has a count. */
-    private boolean isUnfilteredOfMariaDb() {
-        return driver == Driver.MARIADB && filter == null;
+    /** Returns whether OUT parameters count as a row and rows as updates, as in r2dbc-mariadb 1.4 without a filter. */
+    private boolean isUnfilteredMariaDbResult() {
+        return driver == DriverKind.MARIADB && filter == null;
     }
 
     private Mono<Long> count() {
-        boolean countsRows = isUnfilteredOfMariaDb();
-        Flux<Long> counts = read((one, sink) -> {
-            if (one.segment instanceof Result.UpdateCount count) {
+        boolean countsRows = isUnfilteredMariaDbResult();
+        Flux<Long> counts = read((buffered, sink) -> {
+            if (buffered.segment instanceof Result.UpdateCount count) {
                 sink.next(count.value());
-            } else if (countsRows && (one.row != null || one.segment instanceof Result.OutSegment)) {
+            } else if (countsRows && (buffered.row != null || buffered.segment instanceof Result.OutSegment)) {
                 sink.next(1L);
             }
         });
@@ -115,62 +123,65 @@ final class ReplayedResult extends Handle {
     }
 
     private Flux<Object> map(BiFunction<Row, RowMetadata, ?> function) {
-        Flux<Object> values = read((one, sink) -> {
-            Row row = one.row;
-            if (row == null && one.segment instanceof Result.RowSegment unmapped) {
+        Flux<Object> values = read((buffered, sink) -> {
+            Row row = buffered.row;
+            if (row == null && buffered.segment instanceof Result.RowSegment unmapped) {
                 row = unmapped.row();
-            } else if (isUnfilteredOfMariaDb() && one.segment instanceof Result.OutSegment out) {
-                row = new OutRow(out.outParameters());
+            } else if (isUnfilteredMariaDbResult() && buffered.segment instanceof Result.OutSegment out) {
+                row = new OutParametersRow(out.outParameters());
             }
             if (row != null) {
                 sink.next(function.apply(row, row.getMetadata()));
             }
         });
-        Throwable failure = result.failureOfRows();
+        Throwable failure = result.rowFailure();
         return failure == null ? values : values.concatWith(Mono.error(failure));
     }
 
-    private <T> Flux<T> read(BiConsumer<Held, SynchronousSink<T>> reader) {
-        return segments().handle((one, sink) -> {
+    /** Passes each matching segment to the reader, and then frees it. An error segment terminates the Flux. */
+    private <T> Flux<T> read(BiConsumer<BufferedSegment, SynchronousSink<T>> reader) {
+        return segments().handle((buffered, sink) -> {
             try {
-                if (!passes(one)) {
+                if (!matchesFilter(buffered)) {
                     return;
                 }
-                if (one.error == null) {
-                    reader.accept(one, sink);
+                if (buffered.error == null) {
+                    reader.accept(buffered, sink);
                 } else {
-                    sink.error(one.error);
+                    sink.error(buffered.error);
                 }
             } finally {
-                one.free();
+                buffered.free();
             }
         });
     }
 
-    /** A segment stays valid until its publisher has ended, which takes a further share in the buffer for that time. */
+    /**
+     * Implements {@code Result.flatMap}, and retains each segment's buffer until the function's publisher has ended.
+     */
     private Flux<Object> flatMap(Function<Result.Segment, Publisher<?>> function) {
-        Function<Held, Publisher<Object>> each = one -> Flux.using(
+        Function<BufferedSegment, Publisher<Object>> each = buffered -> Flux.using(
                 () -> {
-                    Result.Segment kept = ReferenceCountUtil.retain(one.segment);
-                    one.free();
+                    Result.Segment kept = ReferenceCountUtil.retain(buffered.segment);
+                    buffered.free();
                     return kept;
                 },
-                segment -> passes(one) ? function.apply(segment) : Mono.empty(),
+                segment -> matchesFilter(buffered) ? function.apply(segment) : Mono.empty(),
                 ReferenceCountUtil::release,
                 false);
-        return segments().concatMap(each, 0).doOnDiscard(Held.class, Held::free);
+        return segments().concatMap(each, 0).doOnDiscard(BufferedSegment.class, BufferedSegment::free);
     }
 
-    private boolean passes(Held one) {
-        return filter == null || filter.test(one.segment);
+    private boolean matchesFilter(BufferedSegment buffered) {
+        return filter == null || filter.test(buffered.segment);
     }
 
-    private Flux<Held> segments() {
+    private Flux<BufferedSegment> segments() {
         return result.segments().doOnSubscribe(subscribed -> {
             try {
                 stopTracking.run();
             } finally {
-                Reference.reachabilityFence(first);
+                Reference.reachabilityFence(root);
             }
         });
     }

@@ -18,7 +18,10 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.MonoSink;
 import reactor.util.context.Context;
 
-/** Reads the reply to a statement to its end, because an auto-commit statement is committed only then. */
+/**
+ * Executes one statement for {@link R2dbcSession}, and collects its rows, update count and notices into a {@link Reply}
+ * on the driver's thread. It emits only at the end of the reply, because an auto-commit statement commits only then.
+ */
 final class ReplyReader extends BaseSubscriber<Boolean> {
     private final MonoSink<Reply> sink;
     private final Context context;
@@ -27,7 +30,7 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
     private final List<Reply.Notice> notices = new ArrayList<>();
     private long count = -1;
     private boolean hasResult;
-    private volatile boolean isAbandoned;
+    private volatile boolean isCancelled;
     private @Nullable Throwable error;
 
     ReplyReader(MonoSink<Reply> sink, Context context, boolean isMySql) {
@@ -37,21 +40,22 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
     }
 
     /**
-     * Sends a statement, and gives its reply to the sink.
+     * Executes a statement, and emits its reply to the sink.
      *
-     * @param stopsAtCancel false for a connection that stays in use, because drivers leak or misread the rest of a reply
+     * @param propagatesCancel false for a connection that stays in use, because drivers leak or misread the rest of a
+     *     cancelled reply
      */
-    void read(Statement statement, boolean stopsAtCancel) {
+    void read(Statement statement, boolean propagatesCancel) {
         sink.onCancel(() -> {
-            isAbandoned = true;
-            if (stopsAtCancel) {
+            isCancelled = true;
+            if (propagatesCancel) {
                 cancel();
             }
         });
         Flux.from(statement.execute()).concatMap(this::rowsOf).onErrorStop().subscribe(this); // G11
     }
 
-    /** Filters the segments, because {@code Result.flatMap} would subscribe once for each. */
+    /** Consumes a result with {@code filter}, because {@code Result.flatMap} would subscribe once for each segment. */
     private Publisher<Boolean> rowsOf(Result result) {
         hasResult = true;
         return result.filter(this::isRow).map(this::add);
@@ -62,9 +66,10 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
         return context;
     }
 
+    /** Records an update count, a notice or the first error, and returns whether the segment is a row. */
     private boolean isRow(Result.Segment segment) {
         if (segment instanceof Result.UpdateCount written) {
-            // on PostgreSQL, the counts before the last are those of the guard's own statements
+            // On PostgreSQL only the last count matters. Earlier ones belong to the guard's own statements.
             count = written.value() + (isMySql ? Math.max(count, 0) : 0);
         } else if (segment instanceof Result.Message message) {
             if (!isMySql && !PostgresMessages.isError(message)) {
@@ -76,7 +81,7 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
         return segment instanceof Result.RowSegment;
     }
 
-    /** A text in a binary character set arrives as bytes. */
+    /** Copies a row. It decodes bytes as UTF-8, because a string in a binary character set arrives as bytes. */
     private boolean add(Row row, RowMetadata metadata) {
         int columns = metadata.getColumnMetadatas().size();
         List<@Nullable Object> values = new ArrayList<>(columns);
@@ -93,7 +98,7 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
 
     @Override
     protected void hookOnError(Throwable failure) {
-        if (!isAbandoned) {
+        if (!isCancelled) {
             sink.error(failure);
         }
     }
@@ -104,7 +109,7 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
             hookOnError(error);
             return;
         }
-        // r2dbc-mariadb has no count for a statement that returns rows
+        // r2dbc-mariadb 1.4 emits no update count for a statement that returns rows.
         long written = isMySql && hasResult && count < 0 ? rows.size() : count;
         sink.success(new Reply(rows, written, notices.isEmpty() ? Collections.emptyList() : notices));
     }

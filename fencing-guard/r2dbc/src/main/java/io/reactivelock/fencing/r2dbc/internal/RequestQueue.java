@@ -10,41 +10,42 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /**
- * The order of the steps on one connection: each starts after the one before it has passed the turn on. Steps that pass
- * it on at once run in a loop, so that thousands of queued statements need no deep stack. Thread-safe.
+ * A non-blocking FIFO mutex for the steps on one {@link FencedR2dbcConnection}. A step holds the queue from its start
+ * until it releases it, and starts on a thread that adds a step or releases the queue. Steps that release it at once
+ * run in a loop, so thousands of queued statements cannot overflow the stack. Thread-safe.
  */
 final class RequestQueue {
     private final Queue<Consumer<Runnable>> waiting = new ArrayDeque<>(2);
-    private boolean isTaken;
+    private boolean isHeld;
     private boolean isDraining;
 
-    /** Runs a step in its turn. The step gets the action that passes the turn on, and may run it more than once. */
-    void take(Consumer<Runnable> step) {
+    /** Queues a step. It receives the action that releases the queue, which is idempotent. */
+    void acquire(Consumer<Runnable> step) {
         synchronized (this) {
             waiting.add(step);
         }
         drain();
     }
 
-    /** Runs a step in its turn and to its end, even if the subscriber cancels. */
+    /** Queues a step that holds the queue until its Mono terminates. A cancellation neither skips nor stops it. */
     Mono<Void> run(Supplier<Mono<Void>> step) {
-        return Mono.create(sink -> take(pass -> Mono.defer(step)
-                .doOnTerminate(pass)
+        return Mono.create(sink -> acquire(release -> Mono.defer(step)
+                .doOnTerminate(release)
                 .subscribe(null, sink::error, sink::success, Context.of(sink.contextView()))));
     }
 
-    /** Tells whether no step has the turn, or waits for it. */
-    synchronized boolean isFree() {
-        return !isTaken && waiting.isEmpty();
+    /** Returns whether no step is running or waiting. */
+    synchronized boolean isIdle() {
+        return !isHeld && waiting.isEmpty();
     }
 
-    /** Runs a short action and returns true, unless a step has the turn or waits for it. Later steps see its effect. */
-    synchronized boolean runIfFree(Runnable action) {
-        boolean isFree = isFree();
-        if (isFree) {
+    /** Runs a short action and returns true if the queue is idle. All later steps see the action's effect. */
+    synchronized boolean runIfIdle(Runnable action) {
+        boolean isIdle = isIdle();
+        if (isIdle) {
             action.run();
         }
-        return isFree;
+        return isIdle;
     }
 
     private void drain() {
@@ -55,25 +56,25 @@ final class RequestQueue {
             isDraining = true;
         }
         for (Consumer<Runnable> step = next(); step != null; step = next()) {
-            AtomicBoolean isPassed = new AtomicBoolean();
+            AtomicBoolean isReleased = new AtomicBoolean();
             step.accept(() -> {
-                if (isPassed.compareAndSet(false, true)) {
-                    pass();
+                if (isReleased.compareAndSet(false, true)) {
+                    release();
                 }
             });
         }
     }
 
     private synchronized @Nullable Consumer<Runnable> next() {
-        Consumer<Runnable> step = isTaken ? null : waiting.poll();
-        isTaken |= step != null;
+        Consumer<Runnable> step = isHeld ? null : waiting.poll();
+        isHeld |= step != null;
         isDraining = step != null;
         return step;
     }
 
-    private void pass() {
+    private void release() {
         synchronized (this) {
-            isTaken = false;
+            isHeld = false;
         }
         drain();
     }

@@ -11,6 +11,7 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * Decides how many rows of an auto-commit query are buffered until its commit. Earlier rows stream to the reader.
+ * {@link BufferedRequest} calls it serially for each row, and a timer detects a stalled reader.
  *
  * <p>The buffer lets the query commit while its reader waits for another statement, which may need the query's
  * connection or its row locks. Wide rows would fill the memory, so they are buffered only if the reader stalls. R2DBC
@@ -18,14 +19,15 @@ import reactor.core.scheduler.Schedulers;
  */
 final class RowWindow {
 
-    /** Exceeds the drivers' own buffers, so a statement for each row works wherever it does on the plain driver. */
+    /** The row limit. It exceeds the drivers' own buffers, so code that runs a statement for each row keeps working. */
     static final int MAX_ROWS = 512;
 
     /** Rows are wide if up to {@link #MAX_ROWS} of them exceed this size. */
     private static final long MAX_BYTES = 8 << 20;
 
-    private static final Duration STALL = Duration.ofSeconds(1);
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(1);
 
+    /** Only one row is buffered in {@code WIDE} mode, and up to {@link #MAX_ROWS} in the others. */
     private enum Mode {
         NARROW,
         WIDE,
@@ -34,7 +36,7 @@ final class RowWindow {
 
     private final R2dbcSession session;
     private volatile Mode mode = Mode.NARROW;
-    private @Nullable NettySocket wire;
+    private @Nullable NettySocket socket;
     private long rows;
     private long bytesAtMark;
     private int buffered;
@@ -56,10 +58,10 @@ final class RowWindow {
     /** Returns the size of the current group of rows. It skips the first row, so a single row costs nothing. */
     private long measure() {
         long index = rows++;
-        if (index == 1 && session.socket().orElse(null) instanceof NettySocket socket) {
-            wire = socket;
+        if (index == 1 && session.socket().orElse(null) instanceof NettySocket netty) {
+            socket = netty;
         }
-        long received = wire == null ? 0 : wire.receivedBytes();
+        long received = socket == null ? 0 : socket.receivedBytes();
         if (index % MAX_ROWS == 1) {
             bytesAtMark = received;
         }
@@ -69,7 +71,7 @@ final class RowWindow {
     /**
      * Completes when the next row may be fetched.
      *
-     * @param consumed one signal for each released row, which completes when the reader has consumed it
+     * @param consumed one signal for each published row, which completes when the reader has consumed it
      */
     Mono<Void> awaitRoom(List<Mono<Void>> consumed) {
         return mode == Mode.WIDE
@@ -77,11 +79,11 @@ final class RowWindow {
                 : Mono.when(consumed);
     }
 
-    /** Times each row separately, because a slow reader that keeps reading has not stalled. */
+    /** Completes when all rows are consumed, or the reader has stalled. The timeout restarts with each row. */
     static Mono<Void> untilStalled(List<Mono<Void>> consumed, Runnable onStall, Scheduler timer) {
         return Flux.fromIterable(consumed)
                 .concatMap(row -> row.thenReturn(true))
-                .timeout(STALL, Mono.fromRunnable(onStall), timer)
+                .timeout(STALL_TIMEOUT, Mono.fromRunnable(onStall), timer)
                 .then();
     }
 }

@@ -9,13 +9,15 @@ import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
- * A driver's publisher that an application has asked for on a {@link FencedR2dbcConnection}.
+ * An application's request on a {@link FencedR2dbcConnection}: the driver's publisher, not yet subscribed, and what the
+ * guard needs to know to fence it.
  *
- * @param owner the statement, batch or connection that has returned the publisher
+ * @param owner the driver's statement, batch or connection that has returned the publisher
+ * @param statement the classification of the SQL
  * @param isBound whether the statement has parameters
- * @param returnsKeys whether the application has asked for generated values
- * @param parts the same work as one request for each binding or text, if the driver would send those one by one
- * @param again builds the same statement anew; null if the driver consumes one of its values
+ * @param returnsKeys whether the application has called {@code returnGeneratedValues}
+ * @param parts one request for each binding or SQL string if the driver sends them separately, or else empty
+ * @param retry rebuilds the request; null if that is impossible, as when a parameter is a stream
  */
 record UserRequest(
         Object owner,
@@ -24,7 +26,7 @@ record UserRequest(
         boolean isBound,
         boolean returnsKeys,
         List<Supplier<UserRequest>> parts,
-        @Nullable Supplier<UserRequest> again) {
+        @Nullable Supplier<UserRequest> retry) {
 
     UserRequest(Object owner, Publisher<?> publisher, UserStatement statement) {
         this(owner, publisher, statement, false, false, List.of(), null);

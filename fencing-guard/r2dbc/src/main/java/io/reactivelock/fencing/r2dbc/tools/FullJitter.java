@@ -8,8 +8,8 @@ import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /**
- * A retry policy for conflicts, with a random delay up to a bound that doubles. Reactor's own backoff has a minimum
- * delay, which keeps colliding writers in step.
+ * The policy with which {@link VersionedWrite} retries conflicts: a random delay up to a bound that doubles. Reactor's
+ * own backoff has a minimum delay, which keeps colliding writers in step. Retries start on the parallel scheduler.
  *
  * @param attempts the maximum number of attempts, including the first
  * @param shortest the bound of the first delay
@@ -22,17 +22,17 @@ record FullJitter(int attempts, Duration shortest, Duration longest) {
         return new Retry() {
             @Override
             public Publisher<?> generateCompanion(Flux<RetrySignal> failures) {
-                return failures.concatMap(failure -> isRepeated(failure)
+                return failures.concatMap(failure -> shouldRetry(failure)
                                 ? Mono.delay(delay(failure.totalRetries()))
                                 : Mono.<Long>error(failure.failure()))
-                        .onErrorStop(); // G11: a skipped failure would leave the write without an end
+                        .onErrorStop(); // G11: if onErrorContinue skipped a failure, the write would never terminate
             }
         };
     }
 
-    private boolean isRepeated(Retry.RetrySignal failure) {
+    private boolean shouldRetry(Retry.RetrySignal failure) {
         return failure.failure() instanceof VersionConflictException conflict
-                && conflict.isRepeatable()
+                && conflict.isRetryable()
                 && failure.totalRetries() + 1 < attempts;
     }
 

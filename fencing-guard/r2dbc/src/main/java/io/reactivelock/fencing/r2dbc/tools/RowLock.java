@@ -29,12 +29,12 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class RowLock {
-    private static final String WHAT = "lock of rows";
+    private static final String DESCRIPTION = "lock of rows";
 
-    private final Tools tools;
+    private final ToolDialect dialect;
 
-    private RowLock(Tools tools) {
-        this.tools = tools;
+    private RowLock(ToolDialect dialect) {
+        this.dialect = dialect;
     }
 
     /**
@@ -55,7 +55,7 @@ public final class RowLock {
      * @return a new instance
      */
     public static RowLock create(ConnectionFactory pool, FencingGuardOptions options) {
-        return new RowLock(Tools.of(pool, options));
+        return new RowLock(ToolDialect.of(pool, options));
     }
 
     /**
@@ -82,9 +82,9 @@ public final class RowLock {
             BiFunction<? super Connection, ? super List<R>, ? extends Publisher<? extends T>> work) {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
-        return tools.runner()
+        return dialect.runner()
                 .inTransaction(
-                        WHAT,
+                        DESCRIPTION,
                         connection -> this.<R>lock(connection, sql, bind, row)
                                 .filter(rows -> !rows.isEmpty())
                                 .flatMapMany(rows ->
@@ -116,12 +116,12 @@ public final class RowLock {
                         () -> bind.apply(connection.createStatement(sql)).execute())
                 .concatMap(result -> result.<R>map(row))
                 .collectList();
-        // reads the reply to its end even after a cancel, because drivers leak or misread the rest of it
-        return tools.lockRows(connection, WHAT, Mono.defer(rows::cache));
+        // cache() reads the whole reply even after a cancellation, because drivers leak or misread the rest of it.
+        return dialect.lockRows(connection, DESCRIPTION, Mono.defer(rows::cache));
     }
 
     private void requireLocking(String sql) {
-        if (!tools.isLocking(sql)) {
+        if (!dialect.isLocking(sql)) {
             throw new IllegalArgumentException(
                     "sql must be a SELECT with FOR UPDATE or another locking clause, but was: "
                             + FencingGuardException.excerpt(sql));

@@ -6,8 +6,8 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.NestedWriteCheck;
-import io.reactivelock.fencing.r2dbc.tools.Tools.Mode;
-import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
+import io.reactivelock.fencing.r2dbc.tools.ToolDialect.Mode;
+import io.reactivelock.fencing.r2dbc.tools.ToolDialect.NameLock;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
@@ -32,11 +32,11 @@ import reactor.core.publisher.Mono;
 @CheckReturnValue
 public final class TransactionLock {
     private final ConnectionFactory pool;
-    private final Tools tools;
+    private final ToolDialect dialect;
 
     private TransactionLock(ConnectionFactory pool, FencingGuardOptions options) {
         this.pool = pool;
-        this.tools = Tools.of(pool, options);
+        this.dialect = ToolDialect.of(pool, options);
     }
 
     /**
@@ -68,7 +68,7 @@ public final class TransactionLock {
      * @return completion when the table is complete
      */
     public Mono<Void> createSchema() {
-        return tools.createSchemaOfNames();
+        return dialect.createLockTable();
     }
 
     /**
@@ -97,7 +97,7 @@ public final class TransactionLock {
      */
     public <T> Mono<T> withLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return inTransaction(tools.names(names), Mode.WAIT_IN_OWN, work);
+        return inTransaction(dialect.nameLock(names), Mode.WAIT_IN_OWN, work);
     }
 
     /**
@@ -111,7 +111,7 @@ public final class TransactionLock {
      */
     public <T> Mono<T> tryWithLock(
             Collection<String> names, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        return inTransaction(tools.names(names), Mode.TRY_IN_OWN, work);
+        return inTransaction(dialect.nameLock(names), Mode.TRY_IN_OWN, work);
     }
 
     /**
@@ -130,9 +130,9 @@ public final class TransactionLock {
      * @return completion when all are locked
      */
     public Mono<Void> lock(Connection connection, String... names) {
-        return tools.names(List.of(names))
-                .locking(Mode.WAIT_IN_CALLERS)
-                .apply(connection)
+        return dialect.nameLock(List.of(names))
+                .acquire()
+                .apply(connection, Mode.WAIT_IN_CALLERS)
                 .then();
     }
 
@@ -145,7 +145,7 @@ public final class TransactionLock {
      * @return whether all are locked
      */
     public Mono<Boolean> tryLock(Connection connection, String... names) {
-        return tools.names(List.of(names)).locking(Mode.TRY_IN_CALLERS).apply(connection);
+        return dialect.nameLock(List.of(names)).acquire().apply(connection, Mode.TRY_IN_CALLERS);
     }
 
     /**
@@ -157,7 +157,7 @@ public final class TransactionLock {
      * @return the number
      */
     public static long key(String name) {
-        return AdvisoryLocks.key(name);
+        return AdvisoryLockSql.key(name);
     }
 
     /**
@@ -168,11 +168,14 @@ public final class TransactionLock {
      * @return a number from 0 to 65,535
      */
     public static int slot(String name) {
-        return (int) LockSlots.slot(name);
+        return (int) SlotTableLock.slot(name);
     }
 
+    /**
+     * Locks the names in a new transaction, and runs the work. Marks in the Context reject nested calls for its keys.
+     */
     private <T> Mono<T> inTransaction(
-            Names locks, Mode mode, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+            NameLock locks, Mode mode, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         List<NestedWriteCheck> marks = locks.keys().stream()
                 .map(key -> new NestedWriteCheck(pool, "lock " + key))
@@ -182,16 +185,15 @@ public final class TransactionLock {
             marked = mark.mark(marked);
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
-        Mono<T> call = tools.runner()
+        Mono<T> call = dialect.runner()
                 .inLockingTransaction(
-                        locks.what(),
-                        isLimited ->
-                                connection -> locks.locking(isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
-                                        .apply(connection)
-                                        .filter(all -> all)
-                                        .flatMapMany(all -> whenLocked.apply(connection)));
+                        locks.description(),
+                        isLimited -> connection -> locks.acquire()
+                                .apply(connection, isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
+                                .filter(all -> all)
+                                .flatMapMany(all -> whenLocked.apply(connection)));
         for (NestedWriteCheck mark : marks) {
-            call = mark.rejectInside(locks.what(), call);
+            call = mark.rejectInside(locks.description(), call);
         }
         return call;
     }

@@ -51,8 +51,8 @@ public final class VersionConflictException extends RuntimeException {
         return found == null ? OptionalLong.empty() : OptionalLong.of(found);
     }
 
-    /** Tells whether a retry would read another version. */
-    boolean isRepeatable() {
+    /** Returns whether a retry would read another version. */
+    boolean isRetryable() {
         return found == null || found != expected;
     }
 }

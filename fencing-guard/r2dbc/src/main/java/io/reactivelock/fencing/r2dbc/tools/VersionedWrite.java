@@ -25,12 +25,12 @@ import reactor.core.publisher.Mono;
  */
 @CheckReturnValue
 public final class VersionedWrite {
-    private final Tools tools;
-    private final FullJitter repeats;
+    private final ToolDialect dialect;
+    private final FullJitter backoff;
 
-    private VersionedWrite(Tools tools, FullJitter repeats) {
-        this.tools = tools;
-        this.repeats = repeats;
+    private VersionedWrite(ToolDialect dialect, FullJitter backoff) {
+        this.dialect = dialect;
+        this.backoff = backoff;
     }
 
     /**
@@ -52,7 +52,7 @@ public final class VersionedWrite {
      */
     public static VersionedWrite create(ConnectionFactory pool, FencingGuardOptions options) {
         return new VersionedWrite(
-                Tools.of(pool, options), new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
+                ToolDialect.of(pool, options), new FullJitter(10, Duration.ofMillis(10), Duration.ofSeconds(1)));
     }
 
     /**
@@ -70,7 +70,7 @@ public final class VersionedWrite {
             throw new IllegalArgumentException("attempts must be 1 or more and 0 < shortest <= longest, but were "
                     + attempts + ", " + Texts.duration(shortest) + " and " + Texts.duration(longest));
         }
-        return new VersionedWrite(tools, new FullJitter(attempts, shortest, longest));
+        return new VersionedWrite(dialect, new FullJitter(attempts, shortest, longest));
     }
 
     /**
@@ -92,9 +92,9 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return tools.runner()
+        return dialect.runner()
                 .<T>inTransaction("versioned write", connection -> attempt(connection, false, read, change, write))
-                .retryWhen(repeats.retry());
+                .retryWhen(backoff.retry());
     }
 
     /**
@@ -116,7 +116,7 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return attempt(connection, tools.hidesConflicts(), read, change, write);
+        return attempt(connection, dialect.hidesConflicts(), read, change, write);
     }
 
     private static <T> Mono<T> attempt(
@@ -125,16 +125,15 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        // calls the function again after a conflict, because r2dbc-mariadb forgets the parameters of an executed
-        // statement
+        // Each read calls the function again, because r2dbc-mariadb 1.4 clears an executed statement's parameters.
         Mono<Versioned<T>> row = Mono.defer(() -> GuardTransaction.<Connection, Versioned<T>>start(connection, read)
                 .singleOrEmpty());
-        return row.flatMap(found -> written(connection, found, change, write)
+        return row.flatMap(found -> writeIfUnchanged(connection, found, change, write)
                 .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
     }
 
     /** Emits the new value, or completes empty if no row had the expected version. */
-    private static <T> Mono<T> written(
+    private static <T> Mono<T> writeIfUnchanged(
             Connection connection,
             Versioned<T> found,
             UnaryOperator<T> change,
@@ -149,6 +148,7 @@ public final class VersionedWrite {
                 .next();
     }
 
+    /** Reads the row again, and fails with a conflict that reports its current version. */
     private static <T> Mono<T> conflict(long expected, boolean mayReadSnapshot, Mono<Versioned<T>> row) {
         return row.map(Versioned::version)
                 .map(now -> mayReadSnapshot && now == expected

@@ -59,7 +59,7 @@ class FencedR2dbcConnectionTest {
 
         // The write starts on the connection's event loop, so the reply to the end cannot arrive before it.
         Function<FencedR2dbcConnection, Mono<Void>> overtaken = connection -> connection
-                .send(new UserRequest(connection.real(), Mono.empty(), UserStatement.WRITING))
+                .send(new UserRequest(connection.delegate, Mono.empty(), UserStatement.WRITING))
                 .doFirst(() -> end.complete(ending.apply(connection).toFuture()))
                 .then();
         CompletableFuture<Void> write = onLeased(
@@ -159,7 +159,8 @@ class FencedR2dbcConnectionTest {
                 LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER),
                 lease -> Mono.usingWhen(
                         checked.create(factory.create())
-                                .map(handle -> ((LeasedHandle) Proxy.getInvocationHandler(handle)).connection()),
+                                .map(handle ->
+                                        ((FencedConnectionHandler) Proxy.getInvocationHandler(handle)).connection()),
                         work,
                         FencedR2dbcConnection::close));
     }

@@ -95,7 +95,7 @@ class TransactionLockTest extends TransactionLockContract {
                         database.number("SELECT ('x' || left(encode(sha256(convert_to('order:\u20ac', 'UTF8')), 'hex'),"
                                 + " 16))::bit(64)::bigint"));
         // Long.MIN_VALUE is a valid key too, although SQL has no bigint literal for it.
-        assertThat(new AdvisoryLocks("lock", List.of(Long.MIN_VALUE, -1L, Long.MAX_VALUE)).trying())
+        assertThat(new AdvisoryLockSql("lock", List.of(Long.MIN_VALUE, -1L, Long.MAX_VALUE)).trying())
                 .satisfies(sql -> database.execute("BEGIN; " + sql + "; COMMIT"));
     }
 }

@@ -11,38 +11,43 @@ import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.Objects;
 import java.util.regex.Pattern;
 
-/** Creates a driver's statement for one of the protocol, in the form that suits that driver. */
-final class DriverStatements {
+/**
+ * Creates and binds the R2DBC statement for an {@link Sql} that {@link R2dbcSession} sends. It tunes the guard's own
+ * SQL for the driver, and leaves a user's SQL unchanged. Thread-safe.
+ */
+final class StatementFactory {
     /**
-     * Keeps r2dbc-mariadb from preparing a statement on the server. Prepared statements pile up there (G7), later ones
-     * overtake them, and the driver can misread the reply to a PREPARE.
+     * Keeps r2dbc-mariadb 1.4 from preparing a statement on the server. Prepared statements accumulate there (G7),
+     * later statements can overtake them, and the driver can misread the reply to a PREPARE.
      */
-    private static final String AS_TEXT = "/*text*/ ";
+    private static final String TEXT_PROTOCOL_HINT = "/*text*/ ";
 
-    /** The cast of a string or a long. */
+    /** Matches a parameter with a cast to {@code text} or {@code int8}. */
     private static final Pattern CAST = Pattern.compile("(\\$\\d++)::pg_catalog\\.(?:text|int8)(?=[,)])");
 
     /**
-     * r2dbc-postgresql splits even a prepared statement into tokens for each call, and a cast has five. It also sends
-     * the type of each value, which protects from another user's overload just as well.
+     * The guard's SQL without parameter casts. r2dbc-postgresql 1.1 tokenizes the SQL for every execution, and each
+     * cast adds five tokens. The casts prevent calls of another user's overloaded function, but so do the parameter
+     * types that this driver sends.
      */
     private static final TextCache<String> WITHOUT_CASTS =
             new TextCache<>(sql -> CAST.matcher(sql).replaceAll("$1"));
 
-    private DriverStatements() {}
+    private StatementFactory() {}
 
     static Statement create(Connection connection, Sql sql, boolean isMySql) {
-        String text = isMySql && !sql.isOfUser() ? AS_TEXT + sql.text() : sql.text();
+        String text = isMySql && !sql.isOfUser() ? TEXT_PROTOCOL_HINT + sql.text() : sql.text();
         if (sql.values().isEmpty()) {
-            // a fetch size would make the driver prepare a text of several statements
+            // With a fetch size, the driver would try to prepare a SQL string that has several statements.
             return connection.createStatement(text).fetchSize(0);
         }
-        boolean sendsTypes = !isMySql && !sql.isOfUser() && R2dbcDrivers.isDriverObject(PooledConnections.unwrap(connection));
+        boolean sendsTypes =
+                !isMySql && !sql.isOfUser() && R2dbcDrivers.isDriverObject(PooledConnections.unwrap(connection));
         Statement statement = connection.createStatement(sendsTypes ? WITHOUT_CASTS.of(text) : text);
         int index = 0;
         for (Object value : sql.values()) {
-            if (value instanceof RecordedBinds.Bind translateUserError) {
-                translateUserError.accept(statement, index++);
+            if (value instanceof BindRecorder.Bind userValue) {
+                userValue.accept(statement, index++);
             } else if (sendsTypes && value instanceof String) {
                 statement.bind(index++, Parameters.in(R2dbcType.CLOB, value)); // R2DBC's name for text
             } else {

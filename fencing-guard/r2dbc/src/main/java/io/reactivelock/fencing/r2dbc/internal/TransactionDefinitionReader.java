@@ -8,30 +8,33 @@ import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the definition with which an application begins a transaction. Null stands for a begin without one. */
-final class Definitions {
+/**
+ * Converts the argument of {@code Connection.beginTransaction} to the protocol's driver-independent options, for
+ * {@link TransactionController}. A null definition stands for the overload without an argument. Stateless.
+ */
+final class TransactionDefinitionReader {
 
-    private Definitions() {}
+    private TransactionDefinitionReader() {}
 
-    static boolean asksReadOnly(@Nullable TransactionDefinition definition) {
+    static boolean isReadOnly(@Nullable TransactionDefinition definition) {
         return definition != null && Boolean.TRUE.equals(definition.getAttribute(TransactionDefinition.READ_ONLY));
     }
 
     /**
-     * Describes a begin for the protocol.
+     * Returns whether a plain {@code BEGIN} suffices, along with the access mode and the isolation level.
      *
-     * @param isReadOnly the mode of the transaction, which a second begin does not change
+     * @param isReadOnly the mode of the open transaction, which a second begin does not change
      */
-    static BeginOptions beginning(@Nullable TransactionDefinition definition, boolean isReadOnly) {
+    static BeginOptions read(@Nullable TransactionDefinition definition, boolean isReadOnly) {
         IsolationLevel level =
                 definition == null ? null : definition.getAttribute(TransactionDefinition.ISOLATION_LEVEL);
         return new BeginOptions(
-                !asksReadOnly(definition) && level == null && isPlain(definition),
+                !isReadOnly(definition) && level == null && hasNoOtherAttributes(definition),
                 isReadOnly,
                 level == null ? Isolation.SESSION : isolation(level));
     }
 
-    /** An application can make up a level. The server judges it, and until then it counts as one with a snapshot. */
+    /** Converts an isolation level. A custom level is left to the server, and is assumed to keep a snapshot. */
     private static Isolation isolation(IsolationLevel level) {
         try {
             return Isolation.parse(level.asSql());
@@ -40,8 +43,10 @@ final class Definitions {
         }
     }
 
-    /** A driver's own type of definition can have further attributes. */
-    private static boolean isPlain(@Nullable TransactionDefinition definition) {
+    /**
+     * Returns whether the definition is absent, or Spring's without a lock timeout. Others may have vendor attributes.
+     */
+    private static boolean hasNoOtherAttributes(@Nullable TransactionDefinition definition) {
         return definition == null
                 || (definition.getClass().getName().startsWith("org.springframework.")
                         && Objects.requireNonNullElse(

@@ -7,16 +7,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The signals that a {@link GatedRequest} has read ahead of its subscriber's demand. Thread-safe. */
-final class Backlog {
+/**
+ * Buffers the values that a {@link TrackedRequest} reads ahead of its subscriber's demand, and emits them in order as
+ * demand arrives. The driver's thread adds values, and any thread may drain them.
+ */
+final class ReadAheadBuffer {
     private final Queue<Object> values = new ConcurrentLinkedQueue<>();
     private final AtomicInteger drains = new AtomicInteger();
-    private final BooleanSupplier isWanted;
+    private final BooleanSupplier hasDemand;
     private final Consumer<Object> emit;
-    private volatile @Nullable Runnable end;
+    private volatile @Nullable Runnable terminalSignal;
 
-    Backlog(BooleanSupplier isWanted, Consumer<Object> emit) {
-        this.isWanted = isWanted;
+    ReadAheadBuffer(BooleanSupplier hasDemand, Consumer<Object> emit) {
+        this.hasDemand = hasDemand;
         this.emit = emit;
     }
 
@@ -25,20 +28,20 @@ final class Backlog {
         drain();
     }
 
-    /** Runs an action after the last value has been emitted. */
+    /** Sets the action that signals completion or an error after the last value has been emitted. */
     void endWith(Runnable signal) {
-        end = signal;
+        terminalSignal = signal;
         drain();
     }
 
-    /** Emits the values that are wanted. One thread at a time does that, and also serves the calls of the others. */
+    /** Emits values while there is demand. If another thread is draining, that thread does the work. */
     void drain() {
         if (drains.getAndIncrement() != 0) {
             return;
         }
         for (int missed = 1; missed != 0; missed = drains.addAndGet(-missed)) {
-            Runnable signal = end;
-            while (!values.isEmpty() && isWanted.getAsBoolean()) {
+            Runnable signal = terminalSignal;
+            while (!values.isEmpty() && hasDemand.getAsBoolean()) {
                 emit.accept(values.remove());
             }
             if (signal != null && values.isEmpty()) {

@@ -7,8 +7,11 @@ import io.r2dbc.spi.RowMetadata;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The OUT parameters of a procedure as a row, as r2dbc-mariadb shows them to {@code map}. */
-record OutRow(OutParameters values) implements Row, RowMetadata {
+/**
+ * Presents a stored procedure's OUT parameters as a row. r2dbc-mariadb 1.4 passes them to {@code Result.map} in this
+ * form, so {@link ReplayedResult} does the same.
+ */
+record OutParametersRow(OutParameters values) implements Row, RowMetadata {
 
     @Override
     public <T> @Nullable T get(int index, Class<T> type) {

@@ -4,14 +4,15 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcTransientResourceException;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
-import io.reactivelock.fencing.r2dbc.tools.Tools.Names;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.util.Collection;
 import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
-/** The tools on MySQL and MariaDB. */
-record MySqlTools(CallRunner<Connection> runner) implements Tools {
+/**
+ * The MySQL and MariaDB specifics of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. Thread-safe.
+ */
+record MySqlToolDialect(CallRunner<Connection> runner) implements ToolDialect {
     private static final Pattern LOCKING =
             Pattern.compile("\\b(FOR\\s+(UPDATE|SHARE)|LOCK\\s+IN\\s+SHARE\\s+MODE)\\b", Pattern.CASE_INSENSITIVE);
 
@@ -21,25 +22,28 @@ record MySqlTools(CallRunner<Connection> runner) implements Tools {
     }
 
     @Override
-    public <T> Mono<T> lockRows(Connection connection, String what, Mono<T> select) {
+    public <T> Mono<T> lockRows(Connection connection, String description, Mono<T> select) {
         return Mono.defer(() -> MySqlWaits.inTurn(
-                        runner.join(connection, what), runner.options().lockTimeout(), select))
-                .onErrorMap(e -> isOfRowFunction(e) ? e : runner.explain(what, e));
+                        runner.join(connection, description), runner.options().lockTimeout(), select))
+                .onErrorMap(e -> isMappingError(e) ? e : runner.explain(description, e));
     }
 
-    /** r2dbc-mariadb reports a wrong column type like this. Without a number, it would count as a lost connection. */
-    private static boolean isOfRowFunction(Throwable error) {
+    /**
+     * Returns whether this is the error of r2dbc-mariadb 1.4 for reading a column as the wrong type. It has no error
+     * number, and would otherwise be translated as a lost connection.
+     */
+    private static boolean isMappingError(Throwable error) {
         return error instanceof R2dbcTransientResourceException && MySqlFailure.number(error) == 0;
     }
 
     @Override
-    public Names names(Collection<String> names) {
-        return new LockSlots(runner, names);
+    public NameLock nameLock(Collection<String> names) {
+        return SlotTableLock.of(runner, names);
     }
 
     @Override
-    public Mono<Void> createSchemaOfNames() {
-        return LockSlots.createSchema(runner);
+    public Mono<Void> createLockTable() {
+        return SlotTableLock.createSchema(runner);
     }
 
     @Override

@@ -11,13 +11,13 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * The SQL that takes the advisory locks of several names, as one text with a fixed order of steps. Every called
- * function is named with its schema.
+ * Builds the SQL with which {@link TransactionLock} takes PostgreSQL's transaction-level advisory locks for several
+ * names in one round trip. All functions are schema-qualified, so {@code search_path} cannot redirect them. Immutable.
  *
- * @param what the description of the names, for error messages
+ * @param description describes the names in error messages
  * @param keys the distinct lock keys, sorted so that all callers lock in the same order
  */
-record AdvisoryLocks(String what, List<Long> keys) {
+record AdvisoryLockSql(String description, List<Long> keys) {
     /**
      * A DO block returns nothing, so it leaves its result in a setting. The placeholders are the keys and the locking
      * code.
@@ -63,13 +63,13 @@ record AdvisoryLocks(String what, List<Long> keys) {
                 END;
             """;
 
-    static AdvisoryLocks of(Collection<String> names) {
+    static AdvisoryLockSql of(Collection<String> names) {
         if (names.isEmpty()) {
             throw new IllegalArgumentException("names must not be empty");
         }
-        return new AdvisoryLocks(
+        return new AdvisoryLockSql(
                 "lock of " + FencingGuardException.excerpt(names.toString()),
-                names.stream().map(AdvisoryLocks::key).distinct().sorted().toList());
+                names.stream().map(AdvisoryLockSql::key).distinct().sorted().toList());
     }
 
     /** Returns the first eight bytes of the SHA-256 of the UTF-8 name, big-endian. */
@@ -83,10 +83,12 @@ record AdvisoryLocks(String what, List<Long> keys) {
         }
     }
 
+    /** Returns SQL that waits up to {@code millis} for each lock, and selects {@code true}. */
     String waiting(long millis) {
         return sql(WAIT.formatted(millis));
     }
 
+    /** Returns SQL that takes all locks or none without waiting, and selects whether it has succeeded. */
     String trying() {
         return sql(TRY);
     }

@@ -22,12 +22,13 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
 /**
- * The parameters of a user's {@code update}. They are recorded, because the user binds once and must not reach the
- * fence's parameters, and the guard may send the statement in two forms.
+ * The {@link Statement} that the {@code bind} function of {@code guard.update} receives. It only records the values,
+ * because the user must not reach the parameters that the guard adds, and the guard may send the update in two forms.
+ * Each subscription has its own instance, on the subscribing thread.
  */
-public final class RecordedBinds implements Statement {
-    /** The most parameters that the wire protocols can carry. */
-    private static final int MOST = 65_535;
+public final class BindRecorder implements Statement {
+    /** The maximum number of parameters in the wire protocols. */
+    private static final int MAX_PARAMETERS = 65_535;
 
     private static final Pattern NUMBERED = Pattern.compile("[$][0-9]{1,5}");
 
@@ -39,24 +40,23 @@ public final class RecordedBinds implements Statement {
     /** A user's value, which binds itself at the index that it has in the final statement. */
     interface Bind extends ObjIntConsumer<Statement> {}
 
-    private RecordedBinds(Update update) {
+    private BindRecorder(Update update) {
         this.update = update;
-        this.binds =
-                new ArrayList<>(Collections.nCopies(Math.max(0, update.parameters()), RecordedBinds::leaveUnbound));
+        this.binds = new ArrayList<>(Collections.nCopies(Math.max(0, update.parameters()), BindRecorder::leaveUnbound));
     }
 
     /** Calls the user's function for each subscription, and sends the statement with its values. */
     public static Mono<Long> run(Update update, UnaryOperator<Statement> bind) {
         Objects.requireNonNull(bind, "bind");
         return Mono.defer(() -> {
-            RecordedBinds recorded = new RecordedBinds(update);
+            BindRecorder recorded = new BindRecorder(update);
             Objects.requireNonNull(bind.apply(recorded), "bind returned null");
             recorded.binds.addAll(recorded.named);
             return update.run().apply(new Update.Values(recorded.binds, recorded.isRepeatable));
         });
     }
 
-    /** Tells whether a value can be sent twice. A driver consumes streams and buffers. */
+    /** Returns whether a value can be sent twice. A driver consumes streams and buffers. */
     static boolean isRepeatable(@Nullable Object value) {
         Object plain = value instanceof Parameter typed ? typed.getValue() : value;
         return !(plain instanceof Blob
@@ -78,12 +78,16 @@ public final class RecordedBinds implements Statement {
 
     @Override
     public Statement bind(String name, Object value) {
-        return isCounted() ? bind(index(name), value) : add((statement, position) -> statement.bind(name, value));
+        return hasParameterCount()
+                ? bind(index(name), value)
+                : add((statement, position) -> statement.bind(name, value));
     }
 
     @Override
     public Statement bindNull(String name, Class<?> type) {
-        return isCounted() ? bindNull(index(name), type) : add((statement, position) -> statement.bindNull(name, type));
+        return hasParameterCount()
+                ? bindNull(index(name), type)
+                : add((statement, position) -> statement.bindNull(name, type));
     }
 
     @Override
@@ -101,10 +105,10 @@ public final class RecordedBinds implements Statement {
         throw new IllegalStateException("bind must return the statement without executing it");
     }
 
-    /** Leaves the complaint about a missing value to the driver. */
+    /** Binds nothing, so that the driver reports the missing value. */
     private static void leaveUnbound(Statement statement, int index) {}
 
-    private boolean isCounted() {
+    private boolean hasParameterCount() {
         return update.parameters() != Update.UNCOUNTED;
     }
 
@@ -114,12 +118,13 @@ public final class RecordedBinds implements Statement {
     }
 
     private Statement set(int index, Bind bind) {
-        if (index < 0 || index >= (isCounted() ? update.parameters() : MOST)) {
-            throw new IndexOutOfBoundsException("the statement has " + (isCounted() ? update.parameters() : "fewer")
-                    + " parameters, so index " + index + " is out of range");
+        if (index < 0 || index >= (hasParameterCount() ? update.parameters() : MAX_PARAMETERS)) {
+            throw new IndexOutOfBoundsException(
+                    "the statement has " + (hasParameterCount() ? update.parameters() : "fewer")
+                            + " parameters, so index " + index + " is out of range");
         }
         while (binds.size() <= index) {
-            binds.add(RecordedBinds::leaveUnbound);
+            binds.add(BindRecorder::leaveUnbound);
         }
         binds.set(index, bind);
         return this;

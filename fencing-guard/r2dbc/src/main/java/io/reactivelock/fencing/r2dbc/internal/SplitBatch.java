@@ -1,0 +1,106 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Result;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs a batch that the driver would commit part by part. A part is one binding of a {@code Statement}, or one SQL
+ * string of a {@code Batch}. Each becomes a separate request with its own commit check, so its result shows what is
+ * stored, and a cancellation stops the later parts.
+ *
+ * <p>{@link FencedR2dbcConnection} creates one for each subscription. It continues on the thread that ends the previous
+ * part, and imitates the driver's ordering:
+ *
+ * <pre>
+ * driver            the next part starts                        other requests       after a failed part
+ * ----------------  ------------------------------------------  -------------------  ---------------------------
+ * r2dbc-postgresql  when the last result has been read          come between parts   ends
+ * r2dbc-mariadb     when the last part has emitted its results  come between parts   continues
+ * r2dbc-mysql       the same                                    wait for all parts   ends
+ * </pre>
+ */
+final class SplitBatch {
+    private static final Object STOP = new Object();
+
+    private final DriverKind driver;
+    private final BiFunction<UserRequest, RequestQueue, Flux<Object>> send;
+    private final RequestQueue connectionQueue;
+
+    /** Orders the parts that run while this batch holds the connection's queue. */
+    private final RequestQueue batchQueue = new RequestQueue();
+
+    private final Runnable releaseQueue;
+    private volatile @Nullable BufferedResult latest;
+
+    private SplitBatch(
+            DriverKind driver,
+            BiFunction<UserRequest, RequestQueue, Flux<Object>> send,
+            RequestQueue connectionQueue,
+            Runnable releaseQueue) {
+        this.driver = driver;
+        this.send = send;
+        this.connectionQueue = connectionQueue;
+        this.releaseQueue = releaseQueue;
+    }
+
+    /**
+     * Runs the batch at the head of the connection's queue. Results are buffered, so the parts need no demand.
+     *
+     * @param send sends one part through the given queue
+     */
+    static Flux<Object> run(
+            List<Supplier<UserRequest>> parts,
+            DriverKind driver,
+            QueuedRequest queued,
+            RequestQueue connectionQueue,
+            BiFunction<UserRequest, RequestQueue, Flux<Object>> send) {
+        return Flux.defer(() -> new SplitBatch(driver, send, connectionQueue, queued.holdQueue()).sendAll(parts))
+                .onBackpressureBuffer()
+                .doOnDiscard(Result.class, ReplayedResult::discard);
+    }
+
+    private Flux<Object> sendAll(List<Supplier<UserRequest>> parts) {
+        return Flux.range(0, parts.size())
+                .concatMap(
+                        index -> sendPart(parts.get(index).get(), index == 0)
+                                .concatWith(index < parts.size() - 1 ? Mono.defer(this::stopIfFailed) : Mono.empty()),
+                        0)
+                .takeWhile(result -> !STOP.equals(result))
+                .doFinally(end -> releaseAfterRunningPart());
+    }
+
+    private Flux<Object> sendPart(UserRequest part, boolean isFirst) {
+        boolean holdsQueue = driver == DriverKind.MYSQL;
+        latest = null;
+        Flux<Object> results = send.apply(part, isFirst || holdsQueue ? batchQueue : connectionQueue)
+                .doOnNext(result -> latest = ReplayedResult.bufferOf(result));
+        return isFirst && !holdsQueue ? results.doOnComplete(this::releaseAfterRunningPart) : results;
+    }
+
+    /** Emits {@link #STOP} if the driver would end the batch here, or completes empty when the next part may start. */
+    private Mono<Object> stopIfFailed() {
+        BufferedResult last = latest;
+        if (last == null || driver == DriverKind.MARIADB) {
+            return Mono.empty();
+        }
+        if (last.failure() != null) {
+            return Mono.just(STOP);
+        }
+        return driver == DriverKind.POSTGRESQL
+                ? last.whenRead().filter(Boolean.FALSE::equals).map(hasFailed -> STOP)
+                : Mono.empty();
+    }
+
+    /** Releases the connection's queue after the running part, which commits or rolls back even if cancelled. */
+    private void releaseAfterRunningPart() {
+        batchQueue.acquire(release -> {
+            release.run();
+            releaseQueue.run();
+        });
+    }
+}

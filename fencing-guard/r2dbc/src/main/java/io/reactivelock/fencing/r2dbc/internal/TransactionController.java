@@ -1,0 +1,420 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.TransactionDefinition;
+import io.reactivelock.Lease;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.OptionalSteps;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.session.RequestBarrier;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.UserStatement;
+import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/**
+ * Begins and ends the successive transactions of one {@link FencedR2dbcConnection}, and tracks its auto-commit mode.
+ * Each transaction is an {@link ApplicationTransaction}, which checks the fencing tokens and knows whether it may
+ * commit.
+ *
+ * <p>Only the request at the head of the connection's queue changes the state, so no lock is needed. Any thread may
+ * read it. Methods that return a Mono can act when they are called, so the caller must subscribe at once.
+ *
+ * <pre>
+ * field   event                                           from                 to
+ * ------  ----------------------------------------------  -------------------  --------------------------
+ * begun   checkout outside auto-commit, on MySQL          NO                   UNKNOWN
+ *         the server reports its auto-commit mode         UNKNOWN              FROM_AUTO_COMMIT or NO
+ *         begin in auto-commit, also in SQL               any                  FROM_AUTO_COMMIT
+ *         begin in manual-commit mode                     NO                   IN_MANUAL_MODE
+ *         auto-commit is turned off, on MySQL             a begun transaction  SWITCHED_TO_MANUAL
+ *         auto-commit is turned on                        SWITCHED_TO_MANUAL   IN_MANUAL_MODE
+ *         the transaction ends                            any                  NO
+ * health  a transaction ends after a failed entry check   GOOD                 SUSPECT
+ *         the guard rejects a switch to auto-commit       GOOD                 SUSPECT
+ *         the guard rejects a stale holder's statement    GOOD                 SUSPECT
+ *         the session is lost, or could not be restored   any                  BROKEN
+ * </pre>
+ */
+final class TransactionController {
+
+    /** Whether the application has explicitly begun a transaction, and which commit mode follows it. */
+    private enum Begun {
+        NO,
+
+        /** MySQL's drivers do not distinguish manual-commit mode from a transaction that began in auto-commit. */
+        UNKNOWN,
+
+        FROM_AUTO_COMMIT,
+        IN_MANUAL_MODE,
+
+        /** On MySQL, the guard restores auto-commit when the transaction ends, and must then turn it off again. */
+        SWITCHED_TO_MANUAL
+    }
+
+    private enum Health {
+        GOOD,
+
+        /**
+         * The connection still works, but is discarded at its close. After a failed entry check and a cursor error,
+         * r2dbc-postgresql 1.1 can match later replies to the wrong requests. After a rejected switch to auto-commit,
+         * the next borrower's writes would never commit. Any rejected statement may have been meant to reset the
+         * session.
+         */
+        SUSPECT,
+
+        /** Nothing more is sent, and the connection is discarded at its close. */
+        BROKEN
+    }
+
+    final SessionState sessionState = new SessionState();
+    final R2dbcSession session;
+
+    private final Connection delegate;
+    private final FencedLeases.Chain<Connection> leases;
+    private final boolean isMySql;
+    private volatile ApplicationTransaction<Connection> current;
+    private volatile Begun begun;
+    private volatile Health health = Health.GOOD;
+
+    /** Whether the application has declared the open transaction read-only. */
+    private volatile boolean isReadOnly;
+
+    /** The running statement, if the guard must commit or inspect the transaction after it. */
+    private volatile @Nullable FencedExecution execution;
+
+    TransactionController(Connection delegate, FencedLeases.Chain<Connection> leases) {
+        this.delegate = delegate;
+        this.leases = leases;
+        this.current = leases.on(delegate, sessionState);
+        this.session = (R2dbcSession) current.session();
+        this.isMySql = session.pool().isMySql();
+        this.begun = isMySql && !isAutoCommit() ? Begun.UNKNOWN : Begun.NO;
+        sessionState.inherit(begun == Begun.UNKNOWN);
+    }
+
+    /** Returns the open transaction, or else the one that the next begin will use. */
+    ApplicationTransaction<Connection> current() {
+        return current;
+    }
+
+    RequestBarrier barrier() {
+        return current.barrier();
+    }
+
+    boolean isReadOnly() {
+        return isReadOnly;
+    }
+
+    boolean hasBegun() {
+        return begun != Begun.NO && begun != Begun.UNKNOWN;
+    }
+
+    /** Returns whether one of the application's statements is running. */
+    boolean isBusy() {
+        return execution != null || !barrier().isIdle();
+    }
+
+    /**
+     * Returns the driver's auto-commit mode, but ignores the guard's own transaction around an auto-commit statement.
+     */
+    boolean isAutoCommit() {
+        FencedExecution running = execution;
+        return (running != null && running.isAutoCommitStatement())
+                || PooledConnections.unwrap(delegate).isAutoCommit();
+    }
+
+    /** Returns whether the application has a transaction. A rejected begin counts, although the driver has none. */
+    boolean isInTransaction() {
+        return !isAutoCommit() || (hasBegun() && current.rollbackCause() != null);
+    }
+
+    /**
+     * Returns whether only the guard has turned auto-commit off. Without the guard, MySQL keeps {@code autocommit = 1}
+     * during an explicit transaction, so setting it again must commit nothing.
+     */
+    boolean hasSuspendedAutoCommit() {
+        return isMySql && begun == Begun.FROM_AUTO_COMMIT;
+    }
+
+    /** Advances the fences of those leases whose tokens this database does not have yet. */
+    Mono<Void> advanceMissingTokens() {
+        return prepare(UserStatement.JOINING)
+                .then(Mono.defer(() -> current.missingTokens(leases.tokens())))
+                .flatMap(current::advance)
+                .onErrorResume(
+                        e -> current.rollBack(Mono.empty()).onErrorComplete().then(Mono.error(e)));
+    }
+
+    /** Runs the application's own {@code guard.check}, after the entry check if a transaction is open. */
+    Mono<Void> runExplicitCheck(Mono<Void> check) {
+        return prepare(UserStatement.JOINING)
+                .then(Mono.defer(() -> isInTransaction()
+                        ? current.before(UserStatement.JOINING, isReadOnly).then(current.runExplicitCheck(check))
+                        : check));
+    }
+
+    /** Prepares the session for a statement, and treats {@code SET autocommit} like {@link #setAutoCommit}. */
+    Mono<Void> beforeStatement(UserStatement statement) {
+        return OptionalSteps.then(prepare(statement), () -> {
+            Boolean autoCommit = statement.autoCommit();
+            return autoCommit == null ? Mono.empty() : switchAutoCommit(autoCommit);
+        });
+    }
+
+    /** Begins a transaction unless one has begun, as every driver does for {@code createSavepoint}. */
+    Mono<Void> beforeSavepoint() {
+        return OptionalSteps.then(
+                recoverFromDeadlock(),
+                () -> hasBegun() && isInTransaction() ? prepare(UserStatement.JOINING) : begin(null));
+    }
+
+    /** Makes an open transaction end through the driver's methods, so that the driver resets its isolation level. */
+    Mono<Void> beforeIsolationChange() {
+        return OptionalSteps.then(recoverFromDeadlock(), () -> prepare(UserStatement.NONE))
+                .doOnSuccess(ready -> {
+                    if (isInTransaction()) {
+                        current.fence().endThroughDriver();
+                    }
+                });
+    }
+
+    /** Fails on a broken connection. Otherwise looks up the commit mode and the guard's schema, if they are unknown. */
+    private Mono<Void> prepare(UserStatement next) {
+        if (health == Health.BROKEN) {
+            return brokenConnectionError();
+        }
+        return OptionalSteps.then(
+                queryCommitMode(), () -> postponesSchemaLookup(next) ? Mono.empty() : current.locateSchema());
+    }
+
+    private Mono<Void> brokenConnectionError() {
+        return current.failIfRollbackOnly()
+                .then(Mono.error(() -> FenceErrors.closedBeforeCommit("statement under a lock")));
+    }
+
+    /**
+     * Returns whether to postpone the schema lookup. The pool may hand out a connection with an open transaction. The
+     * lookup is a {@code SELECT}, after which PostgreSQL rejects {@code SET TRANSACTION ISOLATION LEVEL}.
+     */
+    private boolean postponesSchemaLookup(UserStatement next) {
+        return !next.needsEntry(false)
+                && !next.ends()
+                && !next.has(StatementKind.TABLE_LOCK)
+                && !next.has(StatementKind.SCHEMA)
+                && !isMySql
+                && isInTransaction();
+    }
+
+    /** Resolves {@link Begun#UNKNOWN} by reading the session's {@code autocommit} variable. */
+    private Mono<Void> queryCommitMode() {
+        if (begun != Begun.UNKNOWN) {
+            return Mono.empty();
+        }
+        return monitored(session.send(Sql.of("SELECT @@autocommit + 0")))
+                .doOnNext(reply -> {
+                    Object autoCommit = reply.rows().get(0).get(0);
+                    // An error packet has no status, so the driver may only now see that its transaction has ended.
+                    begun = "1".equals(String.valueOf(autoCommit)) && !isAutoCommit()
+                            ? Begun.FROM_AUTO_COMMIT
+                            : Begun.NO;
+                    if (hasBegun()) {
+                        current.fence().adoptFromAutoCommit();
+                    }
+                })
+                .then();
+    }
+
+    /** Starts a statement that needs a step after it. In auto-commit, the statement gets a transaction of its own. */
+    FencedExecution startExecution(UserStatement statement, ContextView sender) {
+        boolean isAutoCommit = !isInTransaction();
+        ApplicationTransaction<Connection> transaction = isAutoCommit ? leases.on(delegate, sessionState) : current;
+        FencedExecution started = new FencedExecution(this, transaction, statement, sender, isAutoCommit);
+        execution = started;
+        return started;
+    }
+
+    /** Adopts a transaction that the application's SQL has begun, or moves on from one that it has ended. */
+    Mono<Void> afterStatement(ApplicationTransaction<Connection> transaction, boolean staysOpen) {
+        if (transaction == current) {
+            return staysOpen ? Mono.empty() : moveToNextTransaction();
+        }
+        if (staysOpen) {
+            barrier().close().subscribe();
+            current = transaction;
+            begun = Begun.FROM_AUTO_COMMIT;
+            isReadOnly = false;
+        }
+        return Mono.empty();
+    }
+
+    void endExecution(boolean isUnusable) {
+        if (isUnusable) {
+            health = Health.BROKEN;
+        }
+        execution = null;
+    }
+
+    /** Begins a transaction. A second begin inside it does not change its read-only mode. */
+    Mono<Void> begin(@Nullable TransactionDefinition definition) {
+        if (health == Health.BROKEN) {
+            return brokenConnectionError();
+        }
+        // r2dbc-mariadb 1.4 decides in this call whether to send BEGIN. Later, it would count the guard's requests.
+        Mono<Void> driverBegin =
+                Mono.from(definition == null ? delegate.beginTransaction() : delegate.beginTransaction(definition));
+        return OptionalSteps.then(prepare(UserStatement.NONE), () -> {
+            if (!isInTransaction()) {
+                isReadOnly = TransactionDefinitionReader.isReadOnly(definition);
+                begun = Begun.FROM_AUTO_COMMIT;
+            } else if (begun == Begun.NO) {
+                begun = Begun.IN_MANUAL_MODE;
+            }
+            return current.begin(driverBegin, TransactionDefinitionReader.read(definition, isReadOnly));
+        });
+    }
+
+    /** Runs the commit check and commits. Without a transaction, it only calls the driver. */
+    Mono<Void> commit() {
+        if (health == Health.BROKEN) {
+            return brokenConnectionError();
+        }
+        Mono<Void> driverCommit = Mono.defer(() -> Mono.from(delegate.commitTransaction()));
+        if (!hasBegun() && !isInTransaction()) {
+            return endTransaction(barrier().close().then(monitored(driverCommit)));
+        }
+        Mono<Void> prepared = OptionalSteps.then(queryCommitMode(), current::locateSchema);
+        return endTransaction(OptionalSteps.then(prepared, () -> current.commit(driverCommit, driverRollback())));
+    }
+
+    /** Waits for the running statements, and commits. If a lease is lost by then, it rolls back and fails instead. */
+    Mono<Void> commitUnlessLeaseLost() {
+        return barrier()
+                .close()
+                .then(failIfLeaseLost())
+                .doOnError(current::markRollbackOnly)
+                .onErrorComplete()
+                .then(Mono.defer(this::commit));
+    }
+
+    Mono<Void> failIfLeaseLost() {
+        return Flux.fromStream(() -> leases.context().stream().map(Map.Entry::getValue))
+                .ofType(Lease.class)
+                .filter(lease -> leases.tokens().containsValue(lease.token()))
+                .concatMap(Lease::failIfLost)
+                .then();
+    }
+
+    /**
+     * Returns to auto-commit if MySQL has rolled back the transaction for a deadlock, as an unguarded session would.
+     * This takes a commit, because further statements may have run since the deadlock.
+     */
+    Mono<Void> recoverFromDeadlock() {
+        return current.fence().isUndone() ? commitUnlessLeaseLost() : Mono.empty();
+    }
+
+    Mono<Void> rollBack() {
+        return health == Health.BROKEN ? Mono.empty() : endTransaction(current.rollBack(driverRollback()));
+    }
+
+    private Mono<Void> driverRollback() {
+        return Mono.defer(() -> Mono.from(delegate.rollbackTransaction()));
+    }
+
+    /** Runs a commit or rollback, and then moves to the next transaction, whatever the outcome. */
+    private Mono<Void> endTransaction(Mono<Void> end) {
+        return end.onErrorResume(e -> moveToNextTransaction().then(Mono.error(e)))
+                .then(Mono.defer(this::moveToNextTransaction));
+    }
+
+    /** Replaces the ended transaction. A broken connection keeps it, so that later statements report its error. */
+    private Mono<Void> moveToNextTransaction() {
+        Begun ended = begun;
+        begun = Begun.NO;
+        isReadOnly = false;
+        if (current.isUnusable()) {
+            health = Health.BROKEN;
+        } else if (hasFailedEntryCheck()) {
+            markSuspect();
+        }
+        current.end();
+        if (health == Health.BROKEN) {
+            return Mono.empty();
+        }
+        sessionState.inherit(false);
+        current = current.next();
+        return ended == Begun.SWITCHED_TO_MANUAL ? monitored(delegate.setAutoCommit(false)) : Mono.empty();
+    }
+
+    /** Changes the commit mode. Turning auto-commit on commits an open transaction, with the commit check. */
+    Mono<Void> setAutoCommit(boolean autoCommit) {
+        return OptionalSteps.then(queryCommitMode(), () -> switchAutoCommit(autoCommit));
+    }
+
+    private Mono<Void> switchAutoCommit(boolean autoCommit) {
+        if (autoCommit && hasSuspendedAutoCommit()) {
+            return Mono.empty();
+        }
+        if (!autoCommit && isMySql && hasBegun()) {
+            begun = Begun.SWITCHED_TO_MANUAL;
+            current.fence().stayManual();
+        } else if (begun == Begun.SWITCHED_TO_MANUAL) {
+            begun = Begun.IN_MANUAL_MODE;
+        }
+        // r2dbc-postgresql sends BEGIN for setAutoCommit(false), and a later schema lookup would take the snapshot.
+        Mono<Void> first = autoCommit ? commitForAutoCommit() : prepare(UserStatement.NONE);
+        return first.then(Mono.defer(() -> monitored(delegate.setAutoCommit(autoCommit))));
+    }
+
+    private Mono<Void> commitForAutoCommit() {
+        return isInTransaction() ? commit().doOnError(FencingException.class, e -> markSuspect()) : Mono.empty();
+    }
+
+    boolean needsRollback() {
+        return health != Health.BROKEN && (hasBegun() || isInTransaction());
+    }
+
+    /**
+     * Waits for running statements, and rolls back. Uncommitted writes cause a warning, except after a cancellation.
+     */
+    Mono<Void> beforeClose(boolean isCancelled) {
+        if (!needsRollback()) {
+            return barrier().close();
+        }
+        if (!isCancelled) {
+            current.warnOfOpenWrites();
+        }
+        return current.rollBack(driverRollback());
+    }
+
+    /** Ensures that the connection is discarded at its close, so that the pool does not reuse it. */
+    void markSuspect() {
+        if (health == Health.GOOD) {
+            health = Health.SUSPECT;
+        }
+    }
+
+    boolean mustDiscardConnection() {
+        return health != Health.GOOD || hasFailedEntryCheck() || current.isUnusable();
+    }
+
+    private boolean hasFailedEntryCheck() {
+        Throwable cause = current.rollbackCause();
+        return cause instanceof StaleTokenException || (cause != null && !isMySql);
+    }
+
+    /** Counts a driver request as pending while it runs, so that dead-connection detection can fail it. */
+    <T> Mono<T> monitored(Publisher<T> request) {
+        return barrier().pendingCalls().during(Mono.from(request));
+    }
+}

@@ -1,0 +1,40 @@
+package io.reactivelock.fencing.r2dbc.internal;
+
+import java.lang.ref.PhantomReference;
+import java.lang.ref.Reference;
+import java.lang.ref.ReferenceQueue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Frees the Netty buffers of results that an application drops without reading them. R2DBC has no method to close a
+ * result, and a result stays readable after its connection has closed, so only garbage collection shows that it was
+ * dropped. Each new {@link ReplayedResult} with rows frees those collected so far, which needs no thread. Thread-safe.
+ */
+final class UnreadResultCleaner {
+    private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
+    private static final Set<ResultReference> UNREAD = ConcurrentHashMap.newKeySet();
+
+    private UnreadResultCleaner() {}
+
+    private static final class ResultReference extends PhantomReference<Object> {
+        private final BufferedResult result;
+
+        ResultReference(Object owner, BufferedResult result) {
+            super(owner, COLLECTED);
+            this.result = result;
+        }
+    }
+
+    /** Discards a result once its owner has been garbage-collected. Returns the action that stops the tracking. */
+    static Runnable track(Object owner, BufferedResult result) {
+        for (Reference<?> collected = COLLECTED.poll(); collected != null; collected = COLLECTED.poll()) {
+            if (collected instanceof ResultReference dropped && UNREAD.remove(dropped)) {
+                dropped.result.discard();
+            }
+        }
+        ResultReference unread = new ResultReference(owner, result);
+        UNREAD.add(unread);
+        return () -> UNREAD.remove(unread);
+    }
+}
