@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("nightly")
 class PublishTest {
     private static final Path README = Path.of("README.md");
+    private static final Path FRONT_PAGE = Path.of("../../README.md");
 
     @TempDir
     private Path folder;
@@ -76,10 +77,7 @@ class PublishTest {
     @Test
     void publishesOnlyTheFilesOfTheNamedTable() throws IOException {
         Path readme = Files.copy(README, folder.resolve("README.md"));
-        Path front = Files.writeString(
-                folder.resolve("front.md"),
-                "- Before.\n- It reaches [0.1 to 0.2](benchmarks/speed/README.md#compared-with-other-libraries)"
-                        + "\n  and 0.3 to 0.4.\n- After.\n");
+        Path front = Files.copy(FRONT_PAGE, folder.resolve("front.md"));
         Path published = Files.createDirectories(folder.resolve("results/published"));
         Files.writeString(published.resolve("ratios.json"), "{\"sale_jpa_hot\": 2}");
         Files.writeString(published.resolve("Sale-PostgreSQL.json"), "earlier");
@@ -96,12 +94,13 @@ class PublishTest {
         assertThat(readme)
                 .content(StandardCharsets.UTF_8)
                 .contains("| MariaDB, the starter's default | Spring Integration | 0.90 (0.80 to 1.60) |")
-                .contains("| ShedLock, no fence | 1.60 (1.40 to 1.70) | 1.60 (1.40 to 1.70) | | 300 | 300 | 300 |");
+                .contains("| ShedLock, no fence | 1.60 (1.40 to 1.70) | 1.60 (1.40 to 1.70) | | 1.60 (1.40 to 1.70) |"
+                        + " 300 | 300 | 300 |");
         assertThat(front)
                 .content(StandardCharsets.UTF_8)
-                .startsWith("- Before.\n- It reaches [0.90 to 0.90](")
-                .containsIgnoringWhitespaces("and 0.90 to 0.90")
-                .endsWith(".\n- After.\n");
+                .contains("| JDBC starter, MariaDB | Spring Integration | 0.90 | 0.85 |\n")
+                .isEqualTo(
+                        Files.readString(FRONT_PAGE).replaceAll("(\\| Spring Integration \\|).*", "$1 0.90 | 0.85 |"));
         assertThat(published.toFile().list())
                 .containsExactlyInAnyOrder(
                         "ratios.json",
@@ -117,6 +116,21 @@ class PublishTest {
                 .doesNotContain("on PostgreSQL");
     }
 
+    @Test
+    void publishesTheInstructionsForKnownAndNewNames() throws IOException {
+        Path readme = Files.copy(README, folder.resolve("README.md"));
+        Files.writeString(
+                folder.resolve("instructions-sale-MySQL.json"),
+                "{\"Reactor, Redisson\": 100400, \"Reactor, lockAndWrite\": 200600,"
+                        + " \"Reactor, lockAndWrite, new names\": 1300000}");
+
+        ScriptRun publish =
+                ScriptRun.of("publish", folder, "--only", "mysql-instructions", "--partial", "--readme", readme);
+
+        assertThat(publish.exitCode()).as(publish.output()).isZero();
+        assertThat(readme).content(StandardCharsets.UTF_8).contains("`lockAndWrite` | 100 | 201 | 1,300 |");
+    }
+
     private static QuestionResult sale() {
         return rates(SaleQuestion.direct(), 1.5);
     }
@@ -124,8 +138,8 @@ class PublishTest {
     private static QuestionResult rates(Question question, double ratio) {
         QuestionResult.Builder answer = new QuestionResult.Builder(question);
         question.keys().forEach(key -> answer.value(key, ratio));
-        List<Double> besideRival = List.of(0.8, 0.9, ratio);
-        for (String load : List.of("1 in flight", "16 items", "16 on one item")) {
+        for (String load : List.of("1 in flight", "16 items", "16 on one item", "new names")) {
+            List<Double> besideRival = List.of(0.8, load.equals("new names") ? 0.85 : 0.9, ratio);
             for (SaleForm form : SaleForm.values()) {
                 answer.figure(load, "sales/s", form.title(), 2_000)
                         .figure(load + ", relative to Redisson", "ratio", form.title(), ratio)

@@ -2,61 +2,53 @@ package io.reactivelock.pages;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.math.BigDecimal;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Keeps the README's figures equal to the tables that they come from. */
 class FiguresTest {
-    /** A figure starts a cell, or follows a slash. The spread after a median is thus left out. */
-    private static final Pattern FIGURE = Pattern.compile("[|/] (\\d+(?:\\.\\d+)?)");
-
-    private static final Pattern QUOTED = Pattern.compile("\\d+[.,]\\d+(?: to \\d+\\.\\d+)?");
+    private static final String NOT_MEASURED = "not measured";
+    private static final Pattern QUOTED = Pattern.compile("\\d+[.,]\\d+|(?<=\\| )\\d+(?= \\|)|" + NOT_MEASURED);
 
     @Test
     void quotesThePublishedFigures() {
         String section =
                 find("README.md", "## Performance and reliability(.*?)\n## ").replaceAll("\\s+", " ");
 
+        Stream<String> published = Stream.of(
+                        ratios("sale", "Reactor, the lock without a guard"),
+                        ratios("sale", "Reactor on R2DBC, `lockAndWrite`"),
+                        ratios("sale", "`@Locked @Transactional` on R2DBC"),
+                        ratios("sale-mysql", "Reactor on R2DBC, `lockAndWrite`"),
+                        ratios("sale-mysql", "`@Locked @Transactional` on R2DBC"),
+                        ratios("rivals", "PostgreSQL, the starter's default"),
+                        ratios("rivals", "MariaDB, the starter's default"),
+                        List.of(find("docs/reliability.md", "stale writes accepted \\| \\*\\*0\\*\\* of ([\\d,]+)")))
+                .flatMap(List::stream);
+
         assertThat(QUOTED.matcher(section).results().map(MatchResult::group))
-                .containsExactly(
-                        range("sale", ".*`lockAndWrite`"),
-                        range("sale-mysql", ".*`lockAndWrite`"),
-                        range("rivals", "PostgreSQL, the starter's default"),
-                        range("rivals", "MariaDB, the starter's default"),
-                        find("docs/reliability.md", "stale writes accepted \\| \\*\\*0\\*\\* of ([\\d,]+)"));
+                .containsExactlyElementsOf(published.toList());
     }
 
-    private static String range(String table, String rows) {
-        List<BigDecimal> figures = figures(table, rows);
-        return Collections.min(figures) + " to " + Collections.max(figures);
-    }
-
-    /** Returns the figures of the rows whose first cell matches. An empty first cell continues the row above. */
-    private static List<BigDecimal> figures(String table, String rows) {
+    /** Returns a row's medians for reused and for new lock names, without the spread that follows them. */
+    private static List<String> ratios(String table, String label) {
         // Only the first table after the marker has rates. The CPU times below it have the same labels.
-        String text = find("benchmarks/speed/README.md", "<!-- published: " + table + " -->.*?(\\|.*?)\n\n");
-        List<BigDecimal> figures = new ArrayList<>();
-        boolean selected = false;
-        for (String row : text.lines().filter(line -> line.startsWith("| ")).toList()) {
-            int endOfLabel = row.indexOf('|', 1);
-            String label = row.substring(1, endOfLabel).strip();
-            if (!label.isEmpty()) {
-                selected = label.matches(rows);
-            }
-            if (selected) {
-                FIGURE.matcher(row.substring(endOfLabel))
-                        .results()
-                        .forEach(figure -> figures.add(new BigDecimal(figure.group(1))));
-            }
-        }
-        assertThat(figures).as("the rows %s of the table %s", rows, table).isNotEmpty();
-        return figures;
+        List<List<String>> rows = find("benchmarks/speed/README.md", "<!-- published: " + table + " -->.*?(\\|.*?)\n\n")
+                .lines()
+                .map(line -> List.of(line.split(" ?\\| ?", -1)))
+                .toList();
+        List<String> row = rows.stream()
+                .filter(cells -> cells.contains(label))
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("The table " + table + " has no row " + label));
+        return Stream.of("16 items", "new names")
+                .map(rows.get(0)::indexOf)
+                .map(column -> column < 0 ? NOT_MEASURED : row.get(column).replaceFirst(" \\(.*", ""))
+                .toList();
     }
 
     private static String find(String page, String regex) {
