@@ -2,7 +2,6 @@ package io.reactivelock.speed.sale;
 
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.testservers.RedisServer;
-import java.sql.Connection;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Supplier;
@@ -44,11 +43,16 @@ public final class CountedSales {
             Servers servers = new Servers(product, args[1], redis.uri());
             Items.createSchema(servers);
             List<SaleForm> forms = SaleForm.withBaselines(named.isEmpty() ? defaultForms(product) : named);
-            forms.forEach(form -> measure(form, Load.IN_TURN, servers));
-            // New names come last, because they grow the tables. A baseline's database never sees a lock name.
-            forms.stream()
-                    .filter(form -> form != form.baseline() && form.bears(Load.NEW_NAMES_IN_TURN))
-                    .forEach(form -> measure(form, Load.NEW_NAMES_IN_TURN, servers));
+            // One connection prepares and marks all counts, because a login is slow, and MySQL's count would include
+            // it.
+            try (SingleConnectionDataSource connection = new SingleConnectionDataSource(servers.jdbcUrl(), true)) {
+                JdbcTemplate admin = new JdbcTemplate(connection);
+                forms.forEach(form -> measure(form, Load.IN_TURN, servers, admin));
+                // New names come last, because they grow the tables. A baseline's database never sees a lock name.
+                forms.stream()
+                        .filter(form -> form != form.baseline() && form.bears(Load.NEW_NAMES_IN_TURN))
+                        .forEach(form -> measure(form, Load.NEW_NAMES_IN_TURN, servers, admin));
+            }
         }
     }
 
@@ -59,32 +63,15 @@ public final class CountedSales {
                 : product.forms();
     }
 
-    private static void measure(SaleForm form, Load load, Servers servers) {
-        if (servers.product() == Product.POSTGRESQL) {
-            measureOnPostgres(form, load, servers);
-        } else {
-            measureOnMySql(form, load, servers);
+    private static void measure(SaleForm form, Load load, Servers servers, JdbcTemplate admin) {
+        boolean isPostgres = servers.product() == Product.POSTGRESQL;
+        int sales = isPostgres ? SALES : SALES_ON_MYSQL;
+        Supplier<List<Integer>> mark = () -> isPostgres ? markSessions(admin) : markServer(admin);
+        if (isPostgres) {
+            // The free space in a row's page decides how many old versions each statement visits.
+            admin.execute(Items.WITHOUT_TRIGGERS + "TRUNCATE item, fencing_guard");
         }
-    }
-
-    private static void measureOnPostgres(SaleForm form, Load load, Servers servers) {
-        // The free space in a row's page decides how many old versions each statement visits.
-        servers.jdbc().execute(Items.WITHOUT_TRIGGERS + "TRUNCATE item, fencing_guard");
-        sellBetweenMarks(form, load, servers, SALES, () -> markSessions(servers));
-    }
-
-    /** One connection sets both marks, because the count includes each session, and so would include a login. */
-    private static void measureOnMySql(SaleForm form, Load load, Servers servers) {
-        servers.jdbc().execute((Connection connection) -> {
-            JdbcTemplate marker = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
-            sellBetweenMarks(form, load, servers, SALES_ON_MYSQL, () -> markServer(marker));
-            return form;
-        });
-    }
-
-    private static void sellBetweenMarks(
-            SaleForm form, Load load, Servers servers, int sales, Supplier<List<Integer>> mark) {
-        try (Shop shop = new Shop(form, servers)) {
+        try (Shop shop = new Shop(form, servers, new Items(admin, form.table()))) {
             shop.sell(load, WARM_UP);
             List<Integer> sessions = mark.get();
             shop.sell(load, sales);
@@ -106,10 +93,9 @@ public final class CountedSales {
         return sessions;
     }
 
-    private static List<Integer> markSessions(Servers servers) {
-        return servers.jdbc()
-                .query(
-                        "SELECT pid, pg_log_backend_memory_contexts(pid) " + SaleCounts.OTHER_SESSIONS + " ORDER BY 1",
-                        (row, index) -> row.getInt(1));
+    private static List<Integer> markSessions(JdbcTemplate marker) {
+        return marker.query(
+                "SELECT pid, pg_log_backend_memory_contexts(pid) " + SaleCounts.OTHER_SESSIONS + " ORDER BY 1",
+                (row, index) -> row.getInt(1));
     }
 }

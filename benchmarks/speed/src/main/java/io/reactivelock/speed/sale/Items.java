@@ -32,7 +32,11 @@ final class Items {
 
     /** Inserts new rows. */
     Items(Servers servers, ItemTable table) {
-        this.jdbc = servers.jdbc();
+        this(servers.jdbc(), table);
+    }
+
+    Items(JdbcTemplate jdbc, ItemTable table) {
+        this.jdbc = jdbc;
         this.table = table;
         int first = newShop(jdbc) * COUNT;
         this.ids = IntStream.range(first, first + COUNT).boxed().toList();
