@@ -189,8 +189,15 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     @Override
     public Mono<Boolean> forgetUnused(String prefix, Duration unused) {
         return prefix.isEmpty()
-                ? clean(unused).map(rows -> rows == CLEANED_PER_CALL)
+                ? clean(unused).flatMap(rows -> rows == CLEANED_PER_CALL ? Mono.just(true) : hasPermitBacklog(unused))
                 : UnusedRows.delete(connections, prefix, unused);
+    }
+
+    /** Emits whether a full batch of unused permit names remains. A smaller number waits for the next sweep. */
+    private Mono<Boolean> hasPermitBacklog(Duration unused) {
+        return connections
+                .onPool(MySqlPermits.findUnused(unused, CLEANED_PER_CALL))
+                .map(rows -> !rows.isEmpty());
     }
 
     @Override

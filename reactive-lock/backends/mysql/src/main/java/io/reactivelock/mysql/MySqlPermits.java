@@ -28,6 +28,9 @@ final class MySqlPermits extends SqlPermits {
     private static final String ACQUIRE = "CALL reactive_lock_permit_acquire_1(?, ?, ?, ?, ?, ?, ?, ?, ?)";
     private static final String RELEASE = "CALL reactive_lock_permit_release_1(?, ?, 0)";
     private static final String CLEAN = "CALL reactive_lock_permit_clean_1(?, ?)";
+    private static final String FIND_UNUSED = "SELECT 1 FROM reactive_lock_limit WHERE token < " + MySqlValues.NOW
+            + " - 1000 * ? AND NOT EXISTS (SELECT 1 FROM reactive_lock_permit"
+            + " WHERE reactive_lock_permit.name = reactive_lock_limit.name) LIMIT 1 OFFSET ";
 
     private final MySqlConnections connections;
     private final Claims claims;
@@ -48,6 +51,11 @@ final class MySqlPermits extends SqlPermits {
 
     static MySqlCall<Boolean> clean(Duration age, int limit) {
         return MySqlCall.rows(NO_LOCK, CLEAN, List.of(millis(age), limit), row -> true);
+    }
+
+    /** Returns a query that emits a row if at least {@code count} names are unused. {@link #clean} reports no count. */
+    static MySqlCall<Boolean> findUnused(Duration age, int count) {
+        return MySqlCall.rows(NO_LOCK, FIND_UNUSED + (count - 1), List.of(millis(age)), row -> true);
     }
 
     @Override

@@ -76,6 +76,20 @@ class MySqlNotesAndPermitsStorageTest {
     }
 
     @Test
+    @DisplayName("D11: a sweep continues while a full batch of unused permit names remains, even without unused locks")
+    void aSweepContinuesForUnusedPermitNames() {
+        enqueue("held", holder(), 0);
+        fixture.execute("INSERT INTO reactive_lock_limit (name, permits, token)"
+                + " WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < 200)"
+                + " SELECT CONCAT(a.n, ':', b.n), 1, 1 FROM numbers a JOIN numbers b ON b.n <= 100");
+
+        assertThat(get(permits.forgetUnused("", Duration.ofHours(1)))).isTrue();
+        assertThat(get(permits.forgetUnused("", Duration.ofHours(1)))).isFalse();
+
+        assertThat(names("reactive_lock_limit")).containsExactly("held");
+    }
+
+    @Test
     @DisplayName("I8: a waiter gets the permits of a holder that a cleanup has deleted")
     void aWaiterGetsThePermitsOfADeletedHolder() {
         Holder waiter = holder();
