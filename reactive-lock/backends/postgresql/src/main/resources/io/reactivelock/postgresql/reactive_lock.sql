@@ -555,11 +555,12 @@ LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $lock$
 DECLARE
     v_deleted bigint;
 BEGIN
-    DELETE FROM lock_schema.reactive_lock AS lock WHERE lock.name IN (
+    -- With IN instead of an array, the planner joins each batch with a scan of the whole table.
+    DELETE FROM lock_schema.reactive_lock AS lock WHERE lock.name = ANY (ARRAY(
         SELECT old.name FROM lock_schema.reactive_lock AS old
         WHERE old.held_until < clock_timestamp() - p_age
             AND old.token + (old.tokens - 1) < lock_schema.reactive_lock_micros(clock_timestamp() - p_age)
-        LIMIT p_limit FOR UPDATE SKIP LOCKED);
+        LIMIT p_limit FOR UPDATE SKIP LOCKED));
     GET DIAGNOSTICS v_deleted = ROW_COUNT;
     DELETE FROM lock_schema.reactive_lock_waiter AS waiter WHERE waiter.alive_until < clock_timestamp() - p_age;
     DELETE FROM lock_schema.reactive_lock_note AS note WHERE note.kept_until < clock_timestamp() - p_age;

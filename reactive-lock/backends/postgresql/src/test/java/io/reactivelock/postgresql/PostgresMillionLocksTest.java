@@ -72,6 +72,20 @@ class PostgresMillionLocksTest {
         pass("permits, all held", fixture.backend.permits().orElseThrow(), DirectorySql.PERMITS, 1, 9);
     }
 
+    @Test
+    @DisplayName("D11: a cleanup step stops scanning the table once it has found its batch")
+    void aCleanupStepDoesNotScanTheWholeTable() {
+        loadLocks(1_000);
+        fixture.execute("ANALYZE reactive_lock");
+        String scanned = "pg_stat_get_xact_tuples_returned('reactive_lock'::regclass)";
+
+        String rows = fixture.query("WITH step AS MATERIALIZED (SELECT " + scanned + " AS earlier,"
+                + " reactive_lock_clean('0', 10000) AS deleted) SELECT " + scanned
+                + " - earlier FROM step WHERE deleted = 10000");
+
+        assertThat(Long.parseLong(rows)).isBetween(10_000L, 20_000L);
+    }
+
     private void loadLocks(int heldEvery) {
         String held = "CASE WHEN n % " + heldEvery + " = 0 THEN ";
         fixture.execute("INSERT INTO reactive_lock (name, token, holder, held_until) SELECT 'order:' || n, n, " + held

@@ -42,9 +42,11 @@ class ReleasedFunctionsTest {
     /**
      * The routines whose current body is only faster than the released one, with a hash of that body. A released script
      * may restore the slower body at any time. {@code FirstAdvanceTest} and {@code CachedPlansTest} run both, and any
-     * further change needs the same evidence before it gets a new hash here.
+     * further change needs the same evidence before it gets a new hash here. The lock store's cleanup differs only in
+     * writing {@code IN} as {@code = ANY}.
      */
     private static final Map<String, String> EQUIVALENT = Map.of(
+            "reactive_lock_clean", "f3950388",
             "fencing_guard_before_write_2", "38185465",
             "fencing_guard_exclude_former_2", "483c5a02",
             "fencing_guard_after_insert", "3ff0b85c",
