@@ -1,5 +1,15 @@
 -- The tables and functions of the fencing guard, for PostgreSQL 13 and newer. Idempotent: it changes no fence row.
 --
+-- The build concatenates the files in src/main/sql into this script. A part cannot run alone: this header opens the
+-- string v_objects, and the installer at the end executes it, with the real schema in place of guard_schema.
+--
+-- fence        a resource's row in fencing_guard, with the highest token and its holder; to advance is to raise it
+-- floor        the row with the empty name, which keeps the highest deleted token; a new fence must start above it
+-- entry        a shared advisory lock that an application's transaction takes on a resource before its token is checked
+-- exclude      to wait for a resource's entries, and terminate the sessions that keep them for too long
+-- global lock  the advisory lock of the empty name, which blocks all new entries while many fences change
+-- format 1, 2  the schema of the first release, and that of all later ones
+--
 -- called by                  routines (fencing_guard_...)
 -- -------------------------  ------------------------------------------------------------------------------------------
 -- this release               advance_rows_2, try_enter_2, check_all_2, check_once_2, check_commit, confirm_2,
@@ -29,18 +39,19 @@
 -- is named with its schema, so objects that other users create on the search_path are never called (CVE-2018-1058). The
 -- role needs CREATE on the schema, and must own any existing objects of the guard.
 --
--- A released version installs its own functions whenever it starts. A function whose logic differs from that of a
--- release therefore has a new name, and so have its callers. The released names are at the end of the objects.
--- The names of procedures start with "fencing_guard3_", because released scripts grant each "fencing_guard_" as a
--- function, and would fail.
+-- A released version installs its own functions whenever it starts. A function whose behaviour differs from that of a
+-- release therefore has a new name, and so have its callers. One that is only faster keeps its name. The names of
+-- procedures start with "fencing_guard3_", because released scripts run GRANT ON FUNCTION for each "fencing_guard_",
+-- which would fail.
 --
--- The routines of the usual case have no SET search_path, which is costly. Each of their operators, functions and types
+-- The frequently called routines have no SET search_path, which is costly. Each of their operators, functions and types
 -- names its schema instead. They use no IN, BETWEEN, NULLIF, IS DISTINCT FROM or "CASE x WHEN", which hide an operator.
+-- They assign to v_unused because that is cheaper than PERFORM.
 DO $install$
 DECLARE
     v_path    pg_catalog.text := pg_catalog.current_setting('search_path');
     v_timeout pg_catalog.text := pg_catalog.current_setting('lock_timeout');
-    v_words   pg_catalog.text := pg_catalog.current_setting('client_min_messages');
+    v_logging pg_catalog.text := pg_catalog.current_setting('client_min_messages');
     v_fence   pg_catalog.oid;
     v_schema  pg_catalog.text;
     v_first   pg_catalog.text;

@@ -1,3 +1,6 @@
+-- ==== Tables =========================================================================================================
+-- The two tables, and the upgrades of their older forms.
+
 -- One row per resource, with the highest token and its holder. The row with the empty name is the floor: it keeps the
 -- highest token of all deleted rows, and is created with the first resource. The trigger fencing_guard_vet validates
 -- the token and the holder.
@@ -18,9 +21,9 @@ CREATE TABLE IF NOT EXISTS guard_schema.fencing_guard_operation (
     PRIMARY KEY (resource, operation)
 );
 
--- A schema without the trigger fencing_guard_shorten needs changes of both tables. No lock order is safe: writeOnce
--- takes the fence first, and a check inside Once takes it last. So the wait for the second table ends before a blocked
--- writer checks for a deadlock, and the next attempt swaps the order.
+-- Locks both tables if the schema predates the trigger fencing_guard_shorten, because that upgrade alters both. No lock
+-- order is safe: writeOnce locks the fence first, and a check inside Once locks it last. The wait for the second table
+-- therefore times out before a blocked writer runs its deadlock check, and the next attempt swaps the order.
 DO $guard$
 DECLARE
     v_tables  regclass[] := ARRAY['guard_schema.fencing_guard', 'guard_schema.fencing_guard_operation'];

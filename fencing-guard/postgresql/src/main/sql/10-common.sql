@@ -1,3 +1,6 @@
+-- ==== Common functions ===============================================================================================
+-- Errors, timeouts and lock keys that the other sections share.
+
 -- Rejects a token above MAX_TOKEN of the guard. The limit is far above any clock, even in nanoseconds, and far below
 -- the end of bigint, so a higher number always exists.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_require_token(p_token bigint) RETURNS void
@@ -29,9 +32,9 @@ BEGIN
 END
 $guard$;
 
--- Lets the server notice within two minutes that the host of this session has vanished. The operating system's default
--- is two hours, and no idle timeout runs in the middle of a request. These settings would last for the session. Today's
--- clients make them for their transaction first, so that this function finds nothing to do.
+-- Shortens the session's TCP keepalive, so that the server notices within two minutes that the client's host has
+-- vanished. The operating system's default is two hours, and no idle timeout runs in the middle of a request. Current
+-- clients first make these settings for their transaction only, so this function changes nothing for them.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_probe_client() RETURNS void LANGUAGE plpgsql AS $guard$
 BEGIN
     IF pg_catalog.current_setting('tcp_keepalives_idle')::pg_catalog.int4 OPERATOR(pg_catalog.>) 30 THEN
@@ -54,23 +57,23 @@ BEGIN
 END
 $guard$;
 
--- Returns the key of a resource's advisory lock. An application's transaction "enters" the resource by taking this lock
--- shared, and each change of the fence takes it exclusively. The key of the empty name is the gate, which a change of
--- many fences closes. The schema and the seed keep the keys apart from those of other guards and of applications.
+-- Returns the key of a resource's advisory lock. An entry takes this lock in shared mode, and each change of the fence
+-- takes it exclusively. The key of the empty name is the global lock. The schema and the hash seed keep the keys apart
+-- from those of other guards and of applications.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_key(p_resource text) RETURNS bigint
 LANGUAGE sql IMMUTABLE AS $guard$
     SELECT pg_catalog.hashtextextended(
         pg_catalog.textcat('guard_schema.', p_resource) COLLATE pg_catalog."C", 7311294206452915847);
 $guard$;
 
--- Returns the text that stands for an entry in the settings fencing_guard.entered and fencing_guard.entered_session.
+-- Returns the marker that records an entry in the settings fencing_guard.entered and fencing_guard.entered_session.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_entry(p_resource text, p_token bigint, p_holder text) RETURNS text
 LANGUAGE sql STABLE AS $guard$
     SELECT pg_catalog.concat(' ', p_token, '@', p_holder, ':', guard_schema.fencing_guard_key(p_resource), ' ');
 $guard$;
 
--- Tells whether SET ROLE has taken away one of these rights on the fences. The caller then goes on through a function
--- whose name ends in "_as_login". That gives no new right, because a session can always reset its role.
+-- Returns whether SET ROLE has taken away one of these privileges on the fences. The caller then continues in a
+-- function whose name ends in "_as_login". That grants nothing new, because a session can always reset its role.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_needs_login(p_rights text[]) RETURNS boolean
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE

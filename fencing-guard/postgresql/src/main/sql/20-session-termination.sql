@@ -1,3 +1,7 @@
+-- ==== Session termination ============================================================================================
+-- When a fence changes, the previous holder's open transactions must finish first. These functions wait for them, and
+-- terminate their sessions if they take too long.
+
 -- Terminates a session with the privileges of the login role, which owns its sessions whatever role they have set.
 -- Returns null unless the current role or the login role may update the fences: an API such as PostgREST lets callers
 -- who cannot reset their role call functions. A SET clause for the role would hide the current role from that check.
@@ -18,7 +22,8 @@ BEGIN
 END
 $guard$;
 
--- Ends a session. Returns false if it is already gone, and null if neither the current role nor the login role may.
+-- Terminates a session. Returns false if it is already gone, and null if neither the current role nor the login role
+-- has the privilege.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_terminate(p_pid integer) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 BEGIN
@@ -32,8 +37,8 @@ EXCEPTION WHEN insufficient_privilege THEN
 END
 $guard$;
 
--- Tells whether the administrator forbids the ending of sessions. The switch is a function or a procedure that only has
--- to exist. No script creates, calls or drops it.
+-- Returns whether the administrator has forbidden terminating sessions, by creating a function or procedure named
+-- fencing_guard_ends_no_session. It only has to exist: no script creates, calls or drops it.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_spares_sessions() RETURNS boolean
 LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $guard$
     SELECT to_regprocedure('guard_schema.fencing_guard_ends_no_session()') IS NOT NULL;
@@ -52,10 +57,11 @@ EXCEPTION WHEN insufficient_privilege THEN
 END
 $guard$;
 
--- Waits for the transactions that have entered a resource, and keeps new ones out until the commit. The wait lasts the
--- lock timeout, or five seconds without one. Sessions that remain after a fifth of it, or after a second, are ended.
--- Both times fit into the session's other timeouts, which would otherwise stop each successor before it ends anybody.
--- Clients parse the warning, so it must not change.
+-- Waits for the transactions that have entered a resource, and keeps new ones out until the commit. The wait is limited
+-- by lock_timeout, or five seconds without one. After a grace period of a fifth of that time, at most a second, the
+-- remaining sessions are terminated. Both periods are shortened to fit statement_timeout and transaction_timeout, which
+-- would otherwise cancel every new holder before it terminates anything. Clients parse the warning, so it must not
+-- change.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_exclude_2(p_resource text) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = warning AS $guard$
 DECLARE
@@ -111,8 +117,8 @@ BEGIN
 END
 $guard$;
 
--- Ends the session that has locked a fence below the token, if it has stopped in the middle of a request or a reply. No
--- idle timeout runs there. A holder with a valid lease calls this after it has waited for the fence in vain.
+-- Terminates the session that has locked a fence row below the token, if it has stalled in the middle of a request or a
+-- reply, where no idle timeout runs. A holder with a valid lease calls this after its wait for the row has timed out.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_end_stuck(p_resource text, p_token bigint) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET client_min_messages = warning SET role = 'none' AS $guard$
 DECLARE
@@ -130,8 +136,8 @@ BEGIN
 END
 $guard$;
 
--- Extends fencing_guard_end_stuck: it obeys the administrator's switch, and demands a lock on the table. The row alone
--- proves too little, because after shared locks its xmax is a number of another kind, which can equal any transaction.
+-- Calls fencing_guard_end_stuck if terminating is allowed and the session also holds a lock on the table. The row's
+-- xmax alone is no proof: after shared locks it is a multixact id, which can equal an unrelated transaction id.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_end_stuck_2(p_resource text, p_token bigint) RETURNS void
 LANGUAGE sql SET search_path = pg_catalog, pg_temp SET role = 'none' AS $guard$
     SELECT guard_schema.fencing_guard_end_stuck(p_resource, p_token)
@@ -142,7 +148,8 @@ LANGUAGE sql SET search_path = pg_catalog, pg_temp SET role = 'none' AS $guard$
         WHERE fence.resource = p_resource AND held.mode IN ('RowShareLock', 'RowExclusiveLock'));
 $guard$;
 
--- Tells whether nobody has entered a resource or changes its fence. It keeps no slot of the server's lock table.
+-- Returns whether no other session holds the resource's advisory lock. The lock is released at once, so that it
+-- occupies no slot in the server's lock table.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_is_vacant(p_resource text) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE

@@ -1,3 +1,7 @@
+-- ==== Trigger functions ==============================================================================================
+-- The triggers on fencing_guard call these functions. Whichever client or SQL writes the table, a fence only rises, a
+-- change waits for entered transactions, and a deleted token is remembered in the floor.
+
 -- Rejects any change that would lower a fence.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_keep() RETURNS trigger
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
@@ -7,9 +11,9 @@ BEGIN
 END
 $guard$;
 
--- Excludes entries from a fence that loses its holder. One statement can do that to all fences, and the lock table has
--- no room for all their keys. After 100 fences, the closed gate therefore keeps new entries out instead. A replica
--- closes it at once, because the worker of a subscription can take back the count after each row.
+-- Excludes the entries of a fence that loses its holder. One statement can revoke all fences, and the server's lock
+-- table has no room for an advisory lock on each. After 100 fences, the global lock therefore keeps new entries out
+-- instead. A replica takes it at once, because a subscription's worker can reset the counter after each row.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_revoke_2(p_resource text) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE
@@ -62,10 +66,12 @@ BEGIN
 END
 $guard$;
 
--- Sees each write of a fence, so the clients of all versions exclude entered transactions. It also does the work of
--- CHECK constraints and of a WHEN clause, which the server would parse and plan again for each statement. The condition
--- is the usual case: a valid holder advances a fence that nobody has entered. The second one is a raise, which excludes
--- the entries of its many fences by itself.
+-- Runs before each INSERT and UPDATE of a fence, so that clients of all versions exclude entered transactions. It
+-- replaces CHECK constraints and a WHEN clause, which the server would parse and plan again for each statement.
+--
+-- Two cases skip fencing_guard_vet_2. The first is a valid holder that creates a fence, or advances one that nobody has
+-- entered. An INSERT must not keep the advisory lock, or restoring a dump would fill the server's lock table. The
+-- second is a raise of all fences, which excludes the entries itself.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_before_write_2() RETURNS trigger LANGUAGE plpgsql AS $guard$
 BEGIN
     IF (NEW.token OPERATOR(pg_catalog.>) coalesce(OLD.token, 0)) IS TRUE
@@ -88,8 +94,9 @@ BEGIN
 END
 $guard$;
 
--- Excludes the transactions that entered a fence before it was deleted. Nobody can enter an uncommitted row, so a free
--- key is not kept. Triggers run in the order of their names, so a stale token has already lost its holder here.
+-- Runs after an INSERT, and excludes the transactions that entered a deleted fence of the same name. Nobody can enter
+-- an uncommitted row, so a free advisory lock is released at once. Triggers fire in name order, so
+-- fencing_guard_after_insert has already removed the holder of a stale token, which then terminates no session.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_exclude_former_2() RETURNS trigger LANGUAGE plpgsql AS $guard$
 BEGIN
     IF NEW.resource OPERATOR(pg_catalog.=) ''

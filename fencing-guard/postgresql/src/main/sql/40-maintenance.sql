@@ -1,5 +1,8 @@
--- Demands the right to call a function that is only for the owner. A released script grants each newer routine to all
--- roles, so their own privileges say nothing.
+-- ==== Maintenance ====================================================================================================
+-- The administrator's routines: raising all fences after a restore, lowering one, and deleting old ones.
+
+-- Fails unless the caller may execute the given function, which is reserved for the owner. The privileges of newer
+-- routines cannot be used for this, because a released script grants them to all roles.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_require_right(p_function regprocedure) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 BEGIN
@@ -38,9 +41,9 @@ BEGIN
 END
 $guard$;
 
--- Raises the next fences after a name, and returns the last name, or null at the end. It either takes many fences and
--- skips those in use, or waits for one. A batch therefore never waits while it keeps another fence locked, and needs
--- few slots of the lock table. The planner's settings keep each batch on the index, whatever the statistics say.
+-- Raises the next fences after a name, and returns the last name, or null at the end. It either takes 100 fences and
+-- skips those in use, or waits for a single one. A batch therefore never waits while it holds another fence, and needs
+-- few slots in the lock table. The planner settings keep each batch on the index, whatever the statistics say.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_raise_batch(p_token bigint, p_after text, p_waits boolean)
 RETURNS text LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET enable_seqscan = off SET enable_sort = off
 AS $guard$
@@ -53,7 +56,7 @@ DECLARE
 BEGIN
     PERFORM set_config('synchronous_commit', 'off', true), guard_schema.fencing_guard_limit_lock_waits(60000);
     IF NOT p_waits THEN
-        -- like every advance, it locks the row before the key
+        -- like every advance, it takes the row lock before the advisory lock
         v_free := ARRAY(SELECT fence.resource FROM guard_schema.fencing_guard AS fence
             WHERE fence.resource = ANY (v_names) FOR UPDATE SKIP LOCKED);
         v_free := ARRAY(SELECT name FROM unnest(v_free) AS name
@@ -94,7 +97,7 @@ BEGIN
 END
 $guard$;
 
--- Closes the gate, and excludes the entries of the fences that this transaction has raised.
+-- Takes the global lock, and excludes the entries of the fences that this transaction has raised.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_raise_entered(p_token bigint) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE
@@ -165,9 +168,9 @@ BEGIN
 END
 $guard$;
 
--- Raises the floor to the highest token that a cleaning will delete, and returns it. The batches then leave the floor
--- alone, for which each new resource waits. An old row stays unless a younger row has a higher token. Such a token
--- cannot come from one rising source, and as the floor it would block all new resources.
+-- Raises the floor to the highest token that a cleanup will delete, and returns it. The batches then need not lock the
+-- floor, which would block the creation of fences. An old row stays unless a younger row has a higher token: otherwise
+-- its token cannot come from the same rising source, and as the floor it would reject all new resources.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_begin_cleaning(p_before timestamptz) RETURNS bigint
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE

@@ -1,7 +1,11 @@
--- Creates the triggers that are missing or outdated, so a current table is not locked. Released scripts keep a trigger
--- while it has their name, function and argument. The column list of fencing_guard_rise leaves tokens to
--- fencing_guard_vet. The last two triggers never fire: they keep a released script from installing its own, which
--- ignore the administrator's switch. Should it revive them, they sort behind today's, and find the work done.
+-- ==== Triggers =======================================================================================================
+-- Attaches the trigger functions to the table fencing_guard.
+
+-- Creates only the triggers that are missing or outdated, so that a current table is not locked. Released scripts keep
+-- a trigger as long as it has their name, function and argument. fencing_guard_rise fires only for a changed name,
+-- because fencing_guard_vet checks tokens. The last two triggers never fire: they keep a released script from
+-- installing its own, which ignore fencing_guard_ends_no_session. If it restores them anyway, they fire after the
+-- current ones and find nothing left to do.
 DO $guard$
 DECLARE
     v_wanted record;

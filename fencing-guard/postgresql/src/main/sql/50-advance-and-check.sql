@@ -1,4 +1,8 @@
--- Tells whether this transaction has passed the guard for a resource: it holds the lock of the fence row, taken outside
+-- ==== Advance and check ==============================================================================================
+-- A new holder advances the fence to its token. The guard's own transactions (write, check and lockAndWrite) then lock
+-- the fence row, so that the next advance waits until they end.
+
+-- Returns whether this transaction has passed the guard for a resource: it holds the lock of the fence row, taken outside
 -- any savepoint. Volatile, because the row can be newer than the snapshot of the calling statement.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_holds(p_resource text) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $guard$
@@ -8,7 +12,7 @@ BEGIN
 END
 $guard$;
 
--- Tells whether an enforced table accepts a row of a resource: this transaction holds the fence, or it or its session
+-- Returns whether an enforced table accepts a row of a resource: this transaction holds the fence, or it or its session
 -- has entered with the highest token.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_admits(p_resource text) RETURNS boolean
 LANGUAGE plpgsql VOLATILE SET search_path = pg_catalog, pg_temp AS $guard$
@@ -58,7 +62,7 @@ BEGIN
 END
 $guard$;
 
--- Does the usual case of fencing_guard_advance_2 more cheaply, and leaves the others to it.
+-- Advances the fence like fencing_guard_advance_2, with a fast path for a higher token and for a new resource.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_advance_3(
     p_resource text, p_token bigint, p_holder text, p_lock_timeout integer
 ) RETURNS void LANGUAGE plpgsql AS $guard$
@@ -131,9 +135,9 @@ BEGIN
 END
 $guard$;
 
--- Extends fencing_guard_try_advance: it also skips a fence that a transaction has entered, so a grant does not wait.
--- Like every advance, it locks the row before the key. Otherwise it would deadlock with a first advance, which inserts
--- the row and then waits for the key.
+-- Advances the fence like fencing_guard_try_advance, but also returns false if a transaction has entered it, so that a
+-- grant does not wait. Like every advance, it locks the row before it keeps the advisory lock. Otherwise it would
+-- deadlock with a first advance, which inserts the row and then waits for the advisory lock.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_try_advance_2(p_resource text, p_token bigint, p_holder text)
 RETURNS boolean LANGUAGE plpgsql AS $guard$
 BEGIN
@@ -208,7 +212,7 @@ BEGIN
 END
 $guard$;
 
--- Does the usual case of fencing_guard_check_2 more cheaply, and leaves the others to it.
+-- Checks the token like fencing_guard_check_2, with a fast path for a token that equals the fence.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_check_3(
     p_resource text, p_token bigint, p_holder text, p_lock_timeout integer, p_idle_timeout integer
 ) RETURNS void LANGUAGE plpgsql AS $guard$
@@ -241,8 +245,13 @@ BEGIN
 END
 $guard$;
 
--- Does the work of fencing_guard_try_enter more cheaply. The BEFORE trigger locks the row, and the update passes that
--- lock on to the new row version, where an enforced table looks for it.
+-- Advances and checks a fence as the first statement of lockAndWrite, so that one commit serves both. Despite its name,
+-- it locks the row and makes no entry. Returns false and changes no row unless the fence exists below the token and the
+-- transaction is READ COMMITTED. The client then commits the advance separately. A new fence is not created here,
+-- because the floor would stay locked during the application's work.
+--
+-- The BEFORE trigger locks the row, and the UPDATE passes that lock on to the new row version, where an enforced table
+-- looks for it.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_try_enter_2(
     p_resource text, p_token bigint, p_holder text, p_lock_timeout integer, p_idle_timeout integer
 ) RETURNS boolean LANGUAGE plpgsql AS $guard$
@@ -285,7 +294,7 @@ BEGIN
 END
 $guard$;
 
--- Does the usual case of fencing_guard_still_passed_2 more cheaply: a CALL needs no plan, no executor and no row.
+-- Has the effect of fencing_guard_still_passed_2, but is cheaper: a CALL needs no plan, executor or result row.
 CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_still_passed() LANGUAGE plpgsql AS $guard$
 BEGIN
     IF pg_catalog.current_setting('fencing_guard.passed', true)

@@ -1,3 +1,6 @@
+-- ==== Operation ids ==================================================================================================
+-- writeOnce and Once store an id in the transaction of the work, so that a retry can tell that it is done.
+
 -- Returns the stored name of an operation. Long names are hashed, because an index entry holds at most 2,704 bytes.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_operation_name(p_operation text) RETURNS text
 LANGUAGE sql IMMUTABLE SET search_path = pg_catalog, pg_temp AS $guard$

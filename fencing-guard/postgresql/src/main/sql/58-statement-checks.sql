@@ -1,3 +1,6 @@
+-- ==== Other checks ===================================================================================================
+-- Checks of several resources, of a single guarded statement (update), and of a transaction at its commit.
+
 -- Checks several resources in a fixed order, so that two calls cannot deadlock.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_check_all_2(
     p_resources text[], p_tokens bigint[], p_holders text[], p_lock_timeout integer, p_idle_timeout integer
@@ -37,7 +40,7 @@ BEGIN
 END
 $guard$;
 
--- Explains a refusal in a WHERE clause. Declared STABLE, so that the condition is evaluated once, before any row.
+-- Raises the same error from a WHERE clause. Declared STABLE, so that the condition is evaluated once, before any row.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_refused_2(p_resource text, p_token bigint, p_holder text)
 RETURNS boolean LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $guard$
 BEGIN
@@ -69,7 +72,7 @@ BEGIN
     IF pg_current_xact_id_if_assigned() IS NULL THEN
         RETURN;
     END IF;
-    -- finds no row for a stale holder, which so never waits for a successor that may wait for its rows
+    -- finds no row for a stale holder, which therefore never waits for a successor that may wait for its rows
     PERFORM FROM guard_schema.fencing_guard AS fence
         WHERE (fence.resource, fence.token, fence.holder) = (p_resource, p_token, p_holder) FOR SHARE SKIP LOCKED;
     IF FOUND THEN

@@ -1,5 +1,10 @@
--- Takes the key of a resource shared while a fence changes, and then waits for the gate. Each wait lasts the lock
--- timeout, or five seconds without one.
+-- ==== Application transactions =======================================================================================
+-- A fenced connection pool calls these routines at the start of a transaction (the entry check) and with its COMMIT
+-- (the commit check). The transaction holds a shared advisory lock instead of the fence row, so one holder can run
+-- several at once.
+
+-- Waits for the resource's advisory lock in shared mode, and then until the global lock is free. An entry calls this
+-- when a fence is being changed. Each wait is limited by lock_timeout, or five seconds without one.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_await_entry(p_resource text, p_token bigint) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE
@@ -14,7 +19,7 @@ BEGIN
         PERFORM pg_advisory_xact_lock_shared(guard_schema.fencing_guard_key(''));
         RAISE SQLSTATE 'FG099';
     EXCEPTION WHEN SQLSTATE 'FG099' THEN
-        NULL; -- the error has released the gate
+        NULL; -- rolling back the subtransaction has released the global lock
     END;
     PERFORM set_config('lock_timeout', v_timeout, true);
 END
@@ -28,13 +33,13 @@ BEGIN
     PERFORM FROM guard_schema.fencing_guard AS fence WHERE fence.resource = p_resource FOR SHARE SKIP LOCKED;
     RAISE SQLSTATE 'FG099';
 EXCEPTION WHEN SQLSTATE 'FG099' THEN
-    NULL; -- the error has released the row
+    NULL; -- rolling back the subtransaction has released the row lock
 END
 $guard$;
 
--- Enters a resource for the rest of an application's transaction: takes its key shared, passes the gate, and then
--- demands the exact token. It keeps no row lock, so it never waits for the holder's other transactions. A second call
--- returns at once, as does a call in a transaction that cannot write.
+-- Enters a resource for the rest of an application's transaction: takes its advisory lock in shared mode, verifies that
+-- the global lock is free, and then requires the exact token. It keeps no row lock, so it never waits for the holder's
+-- other transactions. A second call returns at once, as does a call in a transaction that cannot write.
 CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_enter(p_resource text, p_token bigint, p_holder text)
 LANGUAGE plpgsql AS $guard$
 DECLARE
@@ -57,7 +62,7 @@ BEGIN
     IF pg_catalog.current_setting('tcp_keepalives_idle') OPERATOR(pg_catalog.<>) '30' THEN
         v_unused := guard_schema.fencing_guard_probe_client();
     END IF;
-    -- the gate comes second: whoever closes it later finds the key taken
+    -- the global lock comes second, so that whoever takes it later finds the resource's lock held
     IF NOT (pg_catalog.pg_try_advisory_xact_lock_shared(guard_schema.fencing_guard_key(p_resource))
         AND pg_catalog.pg_try_advisory_lock_shared(guard_schema.fencing_guard_key(''))
         AND pg_catalog.pg_advisory_unlock_shared(guard_schema.fencing_guard_key('')))
@@ -106,7 +111,7 @@ BEGIN
             RETURN;
         END IF;
     ELSIF pg_catalog.cardinality(v_versions) OPERATOR(pg_catalog.<) 2 THEN
-        -- clients report this code as an incomplete schema, and name the script as the remedy
+        -- clients report this code as an incomplete schema, and tell the user to run the script
         RAISE undefined_function
             USING MESSAGE = 'the trigger fencing_guard_vet or fencing_guard_exclude is disabled or missing';
     END IF;
@@ -188,8 +193,9 @@ BEGIN
 END
 $guard$;
 
--- Gives the same bodies to functions. A CALL is cheaper in a plain text, because it needs no plan. A prepared SELECT is
--- cheaper still, because the server keeps its plan, but copies that of a prepared CALL for each run.
+-- Creates the functions fencing_guard_enter_prepared and fencing_guard_enter_prepared_2 from the bodies of the two
+-- procedures. An unprepared CALL is cheaper than a SELECT, because it needs no plan. A prepared SELECT is cheaper
+-- still, because the server reuses its plan, whereas it copies a prepared CALL for each execution.
 DO $guard$
 DECLARE
     v_version text;
@@ -255,8 +261,8 @@ BEGIN
 END
 $guard$;
 
--- Differs from fencing_guard_enter_session only in its entry, which demands the triggers. A client cannot send that
--- entry beforehand, because the leave would then write a warning to the server's log for each call.
+-- Enters like fencing_guard_enter_session, but also verifies the triggers. A client cannot call fencing_guard3_enter_2
+-- beforehand instead, because fencing_guard_leave_session would then write a warning to the server's log each time.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enter_session_2(
     p_resource text, p_token bigint, p_holder text, p_pid integer
 ) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$

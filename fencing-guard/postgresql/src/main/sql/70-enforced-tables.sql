@@ -1,3 +1,6 @@
+-- ==== Enforced tables ================================================================================================
+-- Triggers that make an application's table reject writes whose token was not checked.
+
 -- Raises the error for an unguarded write to an enforced table. A lock name is made of the row's values, so the message
 -- has it only for a role that may read every row. PostgreSQL treats the key of a violated constraint alike. Without a
 -- name, the message has the expression that computes it. A released script may replace this function, which changes

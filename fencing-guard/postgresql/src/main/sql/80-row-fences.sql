@@ -1,3 +1,6 @@
+-- ==== Row fences =====================================================================================================
+-- Fences that are stored in two columns of the application's own rows instead of in fencing_guard.
+
 -- Adds the two columns of a row fence to a table. Idempotent. The table is locked only if a column is missing.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_fence_rows(p_table regclass, p_lock_timeout integer DEFAULT 5000)
 RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$

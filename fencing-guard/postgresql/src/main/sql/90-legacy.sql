@@ -1,3 +1,6 @@
+-- ==== Legacy routines ================================================================================================
+-- Current clients call none of these. They serve older releases and the names that the manual documents.
+
 -- Each update of format 1 calls this after it has locked the fence row, and needs a non-null result. Variadic, because
 -- released versions of format 2 drop fencing_guard_note(text) when they start. If both exist, PostgreSQL prefers the
 -- plain function.
@@ -6,9 +9,7 @@ LANGUAGE sql SET search_path = pg_catalog, pg_temp AS $guard$
     SELECT p_resources[1];
 $guard$;
 
--- Advances and checks a fence as the first statement of a transaction, so that one commit serves both. Returns false
--- and changes no row unless the fence exists below the token, and later statements see all earlier commits. The caller
--- then advances in a transaction of its own, which also explains a refusal.
+-- The slower predecessor of fencing_guard_try_enter_2.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_try_enter(
     p_resource text, p_token bigint, p_holder text, p_lock_timeout integer, p_idle_timeout integer
 ) RETURNS boolean LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
@@ -30,9 +31,10 @@ BEGIN
 END
 $guard$;
 
--- Released clients, their triggers and users' SQL call these names. A function of format 2 stays, so that its callers
--- do not switch between two versions with each start. One of format 1 is replaced: it depends on the search_path.
--- So is each fencing_guard_enforce, because a table that a migration enforces must accept entries.
+-- Creates wrappers under the names that released clients, their triggers and users' SQL call. An existing function of
+-- format 2 stays, so that its callers do not switch between two versions at each startup. One of format 1 is replaced,
+-- because it depends on the search_path. So is fencing_guard_enforce, because a table that a migration enforces must
+-- accept entries.
 DO $guard$
 DECLARE
     v_name record;

@@ -1,3 +1,7 @@
+-- ==== Installer ======================================================================================================
+-- Closes the string v_objects, which the header opens. The block at the end chooses the schema, substitutes it for the
+-- placeholder, executes the string, and verifies the owners of the objects.
+
 -- Only the owner may call these functions. The procedures that raise and clean require the same privilege.
 REVOKE EXECUTE ON FUNCTION guard_schema.fencing_guard_raise(bigint), guard_schema.fencing_guard_lower(text, bigint),
     guard_schema.fencing_guard_clean(interval) FROM PUBLIC;
@@ -90,6 +94,6 @@ BEGIN
     EXECUTE replace(v_names, 'guard_schema.', quote_ident(v_schema) || '.');
     PERFORM pg_catalog.set_config('search_path', v_path, true);
     PERFORM pg_catalog.set_config('lock_timeout', v_timeout, true);
-    PERFORM pg_catalog.set_config('client_min_messages', v_words, true);
+    PERFORM pg_catalog.set_config('client_min_messages', v_logging, true);
 END
 $install$;
