@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.shared.internal.FailureReason;
 import java.util.List;
 import java.util.Objects;
@@ -14,11 +15,14 @@ import reactor.core.publisher.Mono;
 import reactor.util.Loggers;
 
 /**
- * The guard's objects as the sessions of one pool find them: their schema, their version, their triggers and the rights
- * on them. All questions read only the catalogue, so they also serve the schema of the previous release. Thread-safe.
+ * Inspects the guard's objects in the database of one pool: their schema, version, triggers and privileges. It also
+ * chooses the routines to call, and is the only class that falls back to the schema of the release 2026-12-31. Its
+ * queries read only the system catalogues, so they work with either schema.
+ *
+ * <p>{@link PostgresDialect} owns one instance, which all sessions share. Thread-safe.
  */
 final class InstalledSchema {
-    /** The table of the fences, and whether the script of this release has run. */
+    /** Starts each query: finds the table {@code fencing_guard}, and whether its schema has the current routines. */
     private static final String FENCE = """
             WITH fence AS (SELECT oid AS id, relnamespace AS space, relowner AS owner,
                 pg_catalog.to_regprocedure(pg_catalog.concat(relnamespace::pg_catalog.regnamespace,
@@ -29,8 +33,8 @@ final class InstalledSchema {
     private static final String LOCATE = query(
             "SELECT space::pg_catalog.regnamespace::pg_catalog.text, pg_catalog.pg_backend_pid(), is_current FROM fence");
 
-    /** Replies with the triggers that do not run. Safety rests on each of them. */
-    private static final String IDLE_TRIGGERS = query("""
+    /** Selects the names of the fence triggers that are disabled or missing. Safety depends on each of them. */
+    private static final String DISABLED_TRIGGERS = query("""
             SELECT name FROM fence, pg_catalog.unnest(ARRAY['rise', 'floor', 'truncate', 'bury', 'begin', 'merge_floor',
                 CASE WHEN is_current THEN 'vet' ELSE 'write' END, CASE WHEN is_current THEN 'exclude' ELSE 'former' END
             ]) AS suffix, pg_catalog.concat('fencing_guard_', suffix) AS name
@@ -38,10 +42,11 @@ final class InstalledSchema {
                 WHERE tgrelid = id AND tgname = name::pg_catalog.name AND (tgenabled = 'A' OR tgenabled = 'O'))""");
 
     /**
-     * Replies with a sentence for each gap that only some programs would meet. A cascade runs as the owner of the table
-     * that it changes, and a definer's routine as its own owner. Neither may return to the rights of the login role.
+     * Selects a warning for each configuration problem that affects only some applications. In it, {@code writer} lists
+     * the roles under which cascades and SECURITY DEFINER routines write enforced tables; they cannot fall back to the
+     * login role's privileges. {@code ending} has a row unless terminating sessions is forbidden.
      */
-    private static final String GAPS = query("""
+    private static final String WARNINGS = query("""
             , enforced AS (SELECT DISTINCT tgrelid AS relation, tgenabled = 'A' OR tgenabled = 'O' AS is_on
                 FROM fence, pg_catalog.pg_proc, pg_catalog.pg_trigger
                 WHERE pronamespace = space AND proname = 'fencing_guard_unfenced' AND tgfoid = pg_proc.oid),
@@ -103,99 +108,101 @@ final class InstalledSchema {
                 AND NOT pg_catalog.pg_has_role(session_user, 'pg_signal_backend', 'USAGE')
             HAVING NOT pg_catalog.count(*) = 0""");
 
-    private static final String NO_RIGHT = "42501";
-    private static final String ABORTED = "25P02";
+    private static final String END_STUCK_FALLBACK =
+            "SELECT fencing_guard_end_stuck($1::pg_catalog.text, $2::pg_catalog.int8)";
+
+    private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
     private final SqlPool<?> pool;
-    private final PreparedCalls calls;
+    private final PreparePolicy policy;
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
     /** Whether a session has found the schema of an earlier release. Its routines also exist in today's schema. */
     private volatile boolean isOutdated;
 
-    private volatile boolean hasAsked;
+    private volatile boolean isVersionKnown;
 
-    InstalledSchema(SqlPool<?> pool, PreparedCalls calls) {
+    InstalledSchema(SqlPool<?> pool, PreparePolicy policy) {
         this.pool = pool;
-        this.calls = calls;
+        this.policy = policy;
     }
 
-    /** Names the schema of each comparison, because another role's operator on the search_path could match better. */
+    /** Builds a query, and qualifies each {@code =} so that no other role's operator on the search_path can match. */
     private static String query(String rest) {
         return (FENCE + rest).replace(" = ", " OPERATOR(pg_catalog.=) ");
     }
 
     /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
-    Mono<String> locate(MonitoredSession<?> link) {
-        return link.send(LOCATE)
+    Mono<String> locate(MonitoredSession<?> monitored) {
+        return monitored
+                .send(LOCATE)
                 .filter(reply -> !reply.rows().isEmpty())
                 .doOnNext(reply -> {
-                    calls.noteProcess(link, ((Number) Objects.requireNonNull(reply.value(1))).longValue());
+                    policy.detectPooler(monitored, ((Number) Objects.requireNonNull(reply.value(1))).longValue());
                     if (!Boolean.TRUE.equals(reply.value(2))) {
                         isOutdated = true;
                         warnOnce("The fencing guard in the schema " + reply.text() + " is from an earlier release. It"
                                 + " ignores fencing_guard_ends_no_session, and its transactions do not notice a"
                                 + " disabled trigger. Run createSchema() or its SQL script, and restart");
                     }
-                    hasAsked = true;
+                    isVersionKnown = true;
                 })
                 .map(Reply::text);
     }
 
-    /**
-     * Asks until a session has found the guard, because a missing routine would abort the transaction. A failed
-     * transaction enters nothing.
-     */
-    Mono<Void> learnVersion(MonitoredSession<?> link) {
-        return hasAsked
-                ? Mono.empty()
-                : locate(link)
-                        .onErrorComplete(e -> ABORTED.equals(pool.state(e)))
-                        .then();
+    boolean isVersionKnown() {
+        return isVersionKnown;
     }
 
-    /** Notes that the script of this release has run. */
+    /** Switches to the current routines after {@code createSchema()} has installed them. */
     void upgraded() {
         isOutdated = false;
     }
 
-    /** Returns the statement with which a transaction enters a resource. Neither form replies with a row. */
+    /** Returns the SQL of the entry check and commit check, as a SELECT or a CALL. Neither returns a row. */
     String entry(boolean asQuery) {
         String version = isOutdated ? "(" : "_2(";
         return asQuery
-                ? "SELECT WHERE fencing_guard_enter_prepared" + version + PostgresText.LEASE + ") ISNULL"
-                : "CALL fencing_guard3_enter" + version + PostgresText.LEASE + ")";
+                ? "SELECT WHERE fencing_guard_enter_prepared" + version + ParameterRewriter.LEASE + ") ISNULL"
+                : "CALL fencing_guard3_enter" + version + ParameterRewriter.LEASE + ")";
     }
 
-    /** Returns the statement with which a whole session enters a resource. Its fourth parameter is a process id. */
+    /** Returns the SQL for {@link SessionEntry#enter}. Its fourth parameter is the expected backend process id. */
     String sessionEntry() {
         String routine = isOutdated ? "fencing_guard_enter_session" : "fencing_guard_enter_session_2";
-        return "SELECT " + routine + "(" + PostgresText.LEASE + ", $4::pg_catalog.int4)";
+        return "SELECT " + routine + "(" + ParameterRewriter.LEASE + ", $4::pg_catalog.int4)";
     }
 
-    /** Fails unless each trigger of the fences runs. */
-    Mono<Void> requireTriggers(MonitoredSession<?> link, String what) {
-        return link.send(IDLE_TRIGGERS)
+    /** Returns the call to send if {@code fencing_guard_end_stuck_2} is missing. */
+    static FenceCall endStuckFallback(FenceCall call) {
+        return new FenceCall(call.what(), END_STUCK_FALLBACK, call.first(), call.parameters());
+    }
+
+    /** Fails if a trigger of the table {@code fencing_guard} is disabled or missing. */
+    Mono<Void> requireTriggers(MonitoredSession<?> monitored, String description) {
+        return monitored
+                .send(DISABLED_TRIGGERS)
                 .map(Reply::texts)
-                .flatMap(idle -> idle.isEmpty()
+                .flatMap(disabled -> disabled.isEmpty()
                         ? Mono.empty()
                         : Mono.error(FailureReason.FENCE_TRIGGERS_OFF.attachTo(new FencingGuardException(
                                 Kind.PERMANENT,
-                                what
+                                description
                                         + ": run createSchema() or its SQL script for PostgreSQL: these triggers are disabled or"
-                                        + " missing: " + String.join(", ", idle),
+                                        + " missing: " + String.join(", ", disabled),
                                 null))));
     }
 
-    /** Warns about each gap that only some programs would meet, such as a missing right. */
-    Mono<Void> warnOfGaps(MonitoredSession<?> link) {
-        return link.send(GAPS)
+    /** Logs each problem that {@link #WARNINGS} finds, such as a missing privilege, once per pool. */
+    Mono<Void> logWarnings(MonitoredSession<?> monitored) {
+        return monitored
+                .send(WARNINGS)
                 .map(Reply::texts)
                 .onErrorResume(
-                        error -> NO_RIGHT.equals(pool.state(error)),
+                        error -> INSUFFICIENT_PRIVILEGE.equals(pool.state(error)),
                         error -> Mono.just(List.of("Could not check the rights of the fencing guard, so compare them"
                                 + " with the page for database administrators: " + error.getMessage())))
-                .doOnNext(gaps -> gaps.forEach(this::warnOnce))
+                .doOnNext(warnings -> warnings.forEach(this::warnOnce))
                 .then();
     }
 

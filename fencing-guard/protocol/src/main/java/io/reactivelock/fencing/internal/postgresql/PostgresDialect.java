@@ -31,53 +31,61 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The errors and the transactions of PostgreSQL. */
+/**
+ * Adapts the guard's protocol to PostgreSQL: begins and commits the guard's own transactions, translates errors, and
+ * interprets server warnings. A guard has one instance for its pool, which also creates the other classes of this
+ * package. Thread-safe: it is called from application threads and from the driver's threads.
+ */
 public final class PostgresDialect implements Dialect {
-    /** The warning for a BEGIN inside an open transaction, where it has no effect. */
+    /** The SQLSTATE of the warning for a BEGIN inside an open transaction, where it has no effect. */
     private static final String ALREADY_OPEN = "25001";
 
-    /** The first statement of a transaction has the transaction's own time, if it is sent as plain text. */
+    /** True only in a transaction's first statement, provided that it uses the simple query protocol. */
     private static final String IS_NEW_TRANSACTION =
             "pg_catalog.now() OPERATOR(pg_catalog.=) pg_catalog.statement_timestamp()";
 
-    /** The warning with which the fence's trigger reports a session that it has ended. */
-    private static final String ENDED = "01FG0";
+    /** The SQLSTATE of the warning with which the fence's trigger reports a session that it has terminated. */
+    private static final String TERMINATED = "01FG0";
 
-    private static final Pattern ENDED_SESSION =
+    private static final Pattern TERMINATED_SESSION =
             Pattern.compile("ended session (\\d+), whose transaction outlasted its lease of \"(.*)\"", Pattern.DOTALL);
 
-    /** The server ends a process and not a transaction, and no query can close the time before that signal arrives. */
-    private static final String ENDED_BEHIND_POOLER =
+    /** {@code pg_terminate_backend} signals a process, which may have started another transaction by then. */
+    private static final String TERMINATED_BEHIND_POOLER =
             "The guard has ended a session behind a pooler. If its transaction"
                     + " finished at that moment, the pooler may have given the session to another client, whose statement has"
                     + " then failed. To rule that out, create fencing_guard_ends_no_session() in the database";
 
+    final PreparePolicy policy;
+    final InstalledSchema schema;
+    final FenceErrors errors;
+
     private final GuardObservation observation;
     private final SqlPool<?> pool;
-    private final FenceErrors errors;
     private final String begin;
-    private final PreparedCalls calls;
-    private final InstalledSchema schema;
 
-    /** The guard's statements with the name of each schema. Literals are added later, so all leases share an entry. */
+    /** Caches the schema-qualified SQL by schema and statement. It has no literals yet, so all leases share it. */
     private final TextCache<TextCache<String>> qualified = new TextCache<>(
-            name -> new TextCache<>(sql -> StatementText.qualified(sql, PostgresStatements.code(sql, false), name)));
+            name -> new TextCache<>(sql -> StatementText.qualified(sql, PostgresClassifier.code(sql, false), name)));
 
     public PostgresDialect(SqlPool<?> pool, FencingGuardOptions options) {
         this.observation = GuardObservation.of(options);
         this.pool = pool;
-        this.calls = new PreparedCalls(pool);
-        this.schema = new InstalledSchema(pool, calls);
+        this.policy = new PreparePolicy(pool);
+        this.schema = new InstalledSchema(pool, policy);
         this.errors = new FenceErrors(pool::state);
         this.begin = OwnTransaction.begin(options);
     }
 
-    /** Sends a text that starts with BEGIN. A driver's own method would hide the warning, or wait for the reply. */
-    private static Mono<Reply> begin(MonitoredSession<?> link, String sql) {
-        return link.send(sql).flatMap(reply -> {
+    /**
+     * Sends SQL that starts with BEGIN, and fails if a transaction was already open. The driver's own method for
+     * beginning would hide that warning, or prevent pipelining.
+     */
+    private static Mono<Reply> begin(MonitoredSession<?> monitored, String sql) {
+        return monitored.send(sql).flatMap(reply -> {
             for (Reply.Notice notice : reply.notices()) {
                 if (ALREADY_OPEN.equals(notice.state())) {
-                    return Mono.error(link.foreignTransaction());
+                    return Mono.error(monitored.foreignTransaction());
                 }
             }
             return Mono.just(reply);
@@ -85,56 +93,50 @@ public final class PostgresDialect implements Dialect {
     }
 
     /**
-     * Begins a transaction with a call that replies with one row, in one round trip. BEGIN has a reply of its own, so
-     * that an error of the call cannot hide its warning. In a foreign transaction the call runs too, but nothing
-     * commits it, because that connection is closed.
+     * Pipelines BEGIN and a call that returns one row, and retries with literals if the prepared statement is gone.
+     * BEGIN is a separate request, so that an error of the call cannot hide its warning. If the pool left a transaction
+     * open, the call runs in it, but the connection is then closed without a commit.
      */
-    Mono<Reply> begin(MonitoredSession<?> link, FenceCall call) {
-        Sql sql = calls.of(link, call);
-        return MonitoredSession.pipeline(begin(link, "BEGIN"), link.row(sql).materialize())
+    Mono<Reply> begin(MonitoredSession<?> monitored, FenceCall call) {
+        Sql sql = policy.toSql(monitored, call);
+        Mono<Reply> begun = begin(monitored, "BEGIN");
+        return MonitoredSession.pipeline(begun, monitored.row(sql).materialize())
                 .flatMap(end -> {
                     Throwable error = end.getThrowable();
                     if (error == null) {
                         return Mono.justOrEmpty(end.get());
                     }
-                    return calls.givesUpAfter(sql, error)
-                            ? link.send("ROLLBACK").then(begin(link, call))
+                    return policy.disableIfLost(sql, error)
+                            ? monitored.send("ROLLBACK").then(begin(monitored, call))
                             : Mono.error(error);
                 });
-    }
-
-    PreparedCalls calls() {
-        return calls;
-    }
-
-    InstalledSchema schema() {
-        return schema;
     }
 
     /**
      * Fails if a synchronous standby did not confirm a commit. After a cancelled wait for the standby, PostgreSQL
      * reports success with only a warning, although a failover can still lose that commit. (E10)
      */
-    static Mono<Reply> confirmed(String what, Mono<Reply> commit) {
+    static Mono<Reply> confirmed(String description, Mono<Reply> commit) {
         return commit.doOnNext(reply -> {
             for (Reply.Notice notice : reply.notices()) {
                 if (StandbyWarning.matches(notice.state(), notice.routine())) {
-                    throw FenceErrors.unconfirmed(what, notice.message());
+                    throw FenceErrors.unconfirmed(description, notice.message());
                 }
             }
         });
     }
 
     /**
-     * Returns a form whose commit is a text that fails if the transaction was aborted or replaced. A bare COMMIT would
-     * roll an aborted transaction back without an error, and would commit one that the work has begun itself. (E5)
+     * Returns the steps that open and commit one of the guard's transactions. The {@code commit} SQL must fail if the
+     * transaction was aborted or replaced: a plain COMMIT would roll back an aborted transaction without an error, and
+     * would commit one that the work has begun itself. (E5)
      */
-    GuardTransaction.Plan form(String what, Function<GuardTransaction<?>, Mono<Boolean>> open, String commit) {
+    GuardTransaction.Plan plan(String description, Function<GuardTransaction<?>, Mono<Boolean>> open, String commit) {
         return new GuardTransaction.Plan(
-                what,
+                description,
                 open,
-                transaction -> confirmed(what, transaction.sendCommit(commit))
-                        .onErrorMap(e -> errors.ofUser(what, Stage.COMMIT, e)));
+                transaction -> confirmed(description, transaction.sendCommit(commit))
+                        .onErrorMap(e -> errors.ofUser(description, Stage.COMMIT, e)));
     }
 
     @Nullable
@@ -142,23 +144,30 @@ public final class PostgresDialect implements Dialect {
         return pool.state(error);
     }
 
-    FenceErrors errors() {
-        return errors;
+    /** Returns whether a statement failed only because an earlier error had aborted the transaction. */
+    boolean isAborted(Throwable error) {
+        return "25P02".equals(state(error));
+    }
+
+    /** Returns whether one of the guard's exceptions wraps a driver error with this SQLSTATE. */
+    boolean isCausedBy(Throwable translated, String state) {
+        Throwable cause = translated.getCause();
+        return cause != null && state.equals(state(cause));
     }
 
     @Override
-    public Throwable ofConnecting(String what, Throwable error) {
-        return errors.ofConnecting(what, error);
+    public Throwable ofConnecting(String description, Throwable error) {
+        return errors.ofConnecting(description, error);
     }
 
     @Override
-    public Throwable translateGuardError(String what, Stage stage, Throwable error) {
-        return errors.own(what, stage, error);
+    public Throwable translateGuardError(String description, Stage stage, Throwable error) {
+        return errors.own(description, stage, error);
     }
 
     @Override
-    public Throwable translateUserError(String what, Stage stage, Throwable error) {
-        return errors.ofUser(what, stage, error);
+    public Throwable translateUserError(String description, Stage stage, Throwable error) {
+        return errors.ofUser(description, stage, error);
     }
 
     @Override
@@ -172,17 +181,19 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public <T> Mono<T> inAutoCommit(MonitoredSession<?> link, String what, Supplier<Mono<T>> call) {
-        return link.session().state() == SqlSession.State.OPEN ? Mono.error(link.foreignTransaction()) : call.get();
+    public <T> Mono<T> inAutoCommit(MonitoredSession<?> monitored, String description, Supplier<Mono<T>> call) {
+        return monitored.session().state() == SqlSession.State.OPEN
+                ? Mono.error(monitored.foreignTransaction())
+                : call.get();
     }
 
     /**
-     * Never interrupts a commit. One that waits for a standby is already committed locally, so an interrupt would not
-     * undo it, but would show its rows before they are safe from a failover. (E10)
+     * Cancels the running statement, unless it is a commit. A commit that waits for a standby is already durable
+     * locally, so cancelling would not undo it, but would expose its rows before they can survive a failover. (E10)
      */
     @Override
-    public Mono<Void> interrupt(MonitoredSession<?> link, boolean isLast) {
-        return link.isCommitting() ? Mono.empty() : link.session().interrupt();
+    public Mono<Void> interrupt(MonitoredSession<?> monitored, boolean isLast) {
+        return monitored.isCommitting() ? Mono.empty() : monitored.session().interrupt();
     }
 
     @Override
@@ -190,38 +201,42 @@ public final class PostgresDialect implements Dialect {
         return PostgresInspector.INSTANCE;
     }
 
-    /** PostgreSQL answers a second BEGIN with a warning and not an error, so {@link #begin} looks for that instead. */
+    /** Returns false: a second BEGIN causes only a warning, which {@link #begin} detects. */
     @Override
     public boolean isForeignTransaction(Throwable error) {
         return false;
     }
 
-    /** The statements follow the question at once. Inside a foreign transaction, they end with its connection. */
+    /**
+     * Pipelines the statements behind a query that detects an already open transaction. If there is one, the call
+     * fails, and closing the connection rolls the statements back.
+     */
     @Override
-    public <T> Mono<T> unlessInTransaction(MonitoredSession<?> link, String what, Mono<T> statements) {
-        Mono<Reply> isClean = link.row(Sql.of("SELECT " + IS_NEW_TRANSACTION))
-                .onErrorMap(e -> "25P02".equals(pool.state(e)) ? link.foreignTransaction() : e)
-                .flatMap(reply -> reply.isTrue() ? Mono.just(reply) : Mono.error(link.foreignTransaction()))
-                // any other error reaches the statements too, or leaves their own outcome true
+    public <T> Mono<T> unlessInTransaction(MonitoredSession<?> monitored, String description, Mono<T> statements) {
+        Mono<Reply> isClean = monitored
+                .row(Sql.of("SELECT " + IS_NEW_TRANSACTION))
+                .onErrorMap(e -> isAborted(e) ? monitored.foreignTransaction() : e)
+                .flatMap(reply -> reply.isTrue() ? Mono.just(reply) : Mono.error(monitored.foreignTransaction()))
+                // Any other error either fails the statements too, or does not affect their outcome.
                 .onErrorComplete(e -> !(e instanceof ForeignTransactionException));
         return MonitoredSession.pipeline(isClean, statements);
     }
 
     @Override
-    public GuardTransaction.Plan unfenced(String what, Isolation level) {
+    public GuardTransaction.Plan unfenced(String description, Isolation level) {
         String sql = level == Isolation.READ_COMMITTED
                 ? begin
                 : begin.replace(Isolation.READ_COMMITTED.clause(), level.clause());
-        return form(
-                what,
+        return plan(
+                description,
                 transaction -> begin(transaction.monitored(), transaction.hasStartedWork() ? "ROLLBACK; " + sql : sql)
                         .thenReturn(true),
                 OwnTransaction.commit());
     }
 
     @Override
-    public Mono<Isolation> isolation(MonitoredSession<?> link) {
-        return link.row(Sql.of("SHOW default_transaction_isolation")).map(reply -> Isolation.parse(reply.text()));
+    public Mono<Isolation> isolation(MonitoredSession<?> monitored) {
+        return monitored.row(Sql.of("SHOW default_transaction_isolation")).map(reply -> Isolation.parse(reply.text()));
     }
 
     @Override
@@ -230,10 +245,11 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Mono<Boolean> keepsSnapshot(MonitoredSession<?> link, @Nullable Boolean isRepeatableRead) {
-        return link.sendWithoutTimeout("SHOW transaction_isolation")
+    public Mono<Boolean> keepsSnapshot(MonitoredSession<?> monitored, @Nullable Boolean isRepeatableRead) {
+        return monitored
+                .sendWithoutTimeout("SHOW transaction_isolation")
                 .map(reply -> Isolation.parse(reply.text()).compareTo(Isolation.REPEATABLE_READ) >= 0)
-                .onErrorComplete(error -> "25P02".equals(state(error)));
+                .onErrorComplete(this::isAborted);
     }
 
     @Override
@@ -243,23 +259,29 @@ public final class PostgresDialect implements Dialect {
 
     @Override
     public UserStatement read(UserStatement earlier, String sql) {
-        return PostgresStatements.read(earlier, sql);
+        return PostgresClassifier.read(earlier, sql);
     }
 
-    /** The server has no function for the counts of an earlier statement, so no statement asks for them. */
+    /** Returns the SQL unchanged, because PostgreSQL has no equivalent of MySQL's {@code ROW_COUNT()}. */
     @Override
     public String withRowCount(String sql, long rows) {
         return sql;
     }
 
     @Override
-    public Mono<String> locate(MonitoredSession<?> link) {
-        return schema.locate(link);
+    public Mono<String> locate(MonitoredSession<?> monitored) {
+        return schema.locate(monitored);
     }
 
+    /**
+     * Looks up the schema's version unless it is known, because calling a missing routine would abort the application's
+     * transaction. An already aborted transaction is ignored, since it can commit nothing.
+     */
     @Override
-    public Mono<Void> learnVersion(MonitoredSession<?> link) {
-        return schema.learnVersion(link);
+    public Mono<Void> learnVersion(MonitoredSession<?> monitored) {
+        return schema.isVersionKnown()
+                ? Mono.empty()
+                : locate(monitored).onErrorComplete(this::isAborted).then();
     }
 
     @Override
@@ -269,7 +291,9 @@ public final class PostgresDialect implements Dialect {
 
     @Override
     public Sql forDriver(Sql statement) {
-        return statement.needsLiterals() ? Sql.of(PostgresText.of(statement.text(), statement.values())) : statement;
+        return statement.needsLiterals()
+                ? Sql.of(ParameterRewriter.inline(statement.text(), statement.values()))
+                : statement;
     }
 
     @Override
@@ -279,16 +303,16 @@ public final class PostgresDialect implements Dialect {
                 && String.valueOf(error.getMessage()).contains("fencing_guard");
     }
 
-    /** Any statement that changes a fence can have ended a session, so the server reports each one in a warning. */
+    /** Reports terminated sessions to the observer. Any statement that changes a fence can carry such a warning. */
     @Override
     public void onReply(Reply reply) {
         for (Reply.Notice notice : reply.notices()) {
-            if (ENDED.equals(notice.state())) {
-                Matcher ended = ENDED_SESSION.matcher(notice.message());
+            if (TERMINATED.equals(notice.state())) {
+                Matcher ended = TERMINATED_SESSION.matcher(notice.message());
                 if (ended.find()) {
                     observation.sessionEnded(ended.group(2), Long.parseLong(ended.group(1)));
-                    if (calls.hasPooler()) {
-                        schema.warnOnce(ENDED_BEHIND_POOLER);
+                    if (policy.hasPooler()) {
+                        schema.warnOnce(TERMINATED_BEHIND_POOLER);
                     }
                 }
             }
@@ -296,29 +320,30 @@ public final class PostgresDialect implements Dialect {
     }
 
     @Override
-    public Mono<Void> rollBack(MonitoredSession<?> link) {
-        return link.session().state() == SqlSession.State.AUTO_COMMIT
+    public Mono<Void> rollBack(MonitoredSession<?> monitored) {
+        return monitored.session().state() == SqlSession.State.AUTO_COMMIT
                 ? Mono.empty()
-                : link.send("ROLLBACK").then();
+                : monitored.send("ROLLBACK").then();
     }
 
     /**
-     * Discards a connection that leads to a standby, so that a retry can reach the primary. The same error occurs if
-     * the work has made only its own transaction read-only, so the session is asked first. (E18)
+     * Emits the error, and discards the connection if it leads to a standby, so that a retry can reach the primary. The
+     * work can cause the same read-only error in its own transaction, so the session is queried first. (E18)
      */
     @Override
-    public <T> Mono<T> failed(MonitoredSession<?> link, Throwable error) {
+    public <T> Mono<T> failed(MonitoredSession<?> monitored, Throwable error) {
         if (!errors.isReadOnly(error)) {
             return GuardTransaction.fail(error);
         }
-        return link.row(Sql.of("SHOW transaction_read_only"))
+        return monitored
+                .row(Sql.of("SHOW transaction_read_only"))
                 .map(reply -> reply.text().equals("off"))
                 .onErrorReturn(false)
                 .flatMap(isWritable -> {
                     if (isWritable) {
                         return Mono.error(error);
                     }
-                    link.markUnusable();
+                    monitored.markUnusable();
                     return Mono.error(FenceErrors.ofDiscarded(error));
                 });
     }

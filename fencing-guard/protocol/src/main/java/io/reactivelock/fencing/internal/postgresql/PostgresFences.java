@@ -36,15 +36,17 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The guard that sends the calls of {@link PostgresFence}.
+ * Implements the guard's operations on PostgreSQL, such as {@code advance}, {@code check} and {@code write}, by sending
+ * the SQL that {@link PostgresFence} builds. {@code SqlGuard} calls it from any thread; it keeps no state between
+ * calls.
  *
- * <p>The server compares each token, because the client can pause between a comparison of its own and the write. A
- * check locks the fence's row until its transaction ends. The next holder's advance must wait for that row, so the
- * checked transaction either commits before that holder reads, or not at all. (E1)
+ * <p>The server compares each token, because the client could pause between its own comparison and the write. A check
+ * locks the fence row until its transaction ends. The next holder's advance must wait for that row, so the checked
+ * transaction either commits before that holder reads, or not at all. (E1)
  */
 final class PostgresFences implements Fences {
     /** Begins a transaction of the guard, whatever defaults an application has given its session. */
-    static final String OWN_BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE";
+    static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE";
 
     private static final String STATEMENT_TIMEOUT = "57014";
     private static final String NO_ROUTINE = "42883";
@@ -53,18 +55,16 @@ final class PostgresFences implements Fences {
 
     private final CallRunner<?> runner;
     private final PostgresDialect dialect;
-    private final FenceErrors errors;
     private final LeaseLookup leases;
     private final PostgresFence fence;
     private final String advanceSql;
-    private final ReplyTimeouts firstLook = KeepAlive.newTimer();
+    private final ReplyTimeouts keepAliveTimer = KeepAlive.newTimer();
 
     PostgresFences(CallRunner<?> runner, PostgresDialect dialect, LeaseLookup leases) {
         this.runner = runner;
         this.dialect = dialect;
-        this.errors = dialect.errors();
         this.leases = leases;
-        this.advanceSql = "SELECT WHERE fencing_guard_advance_3(" + PostgresText.LEASE + ", "
+        this.advanceSql = "SELECT WHERE fencing_guard_advance_3(" + ParameterRewriter.LEASE + ", "
                 + runner.options().lockTimeout().toMillis() + ") ISNULL";
         this.fence = PostgresFence.create(runner.options());
     }
@@ -72,77 +72,77 @@ final class PostgresFences implements Fences {
     @Override
     public Mono<Void> createSchema() {
         FenceCall call = fence.createSchema();
-        InstalledSchema schema = dialect.schema();
         return runner.execute(
                 call.what(),
-                link -> commit(link, call)
-                        .doOnNext(created -> schema.upgraded())
-                        .then(schema.warnOfGaps(link)));
+                monitored -> commit(monitored, call)
+                        .doOnNext(created -> dialect.schema.upgraded())
+                        .then(dialect.schema.logWarnings(monitored)));
     }
 
     @Override
     public Mono<Void> verifySchema() {
         FenceCall call = fence.verifySchema();
-        InstalledSchema schema = dialect.schema();
         return runner.query(
                 call.what(),
-                link -> link.row(call)
-                        .then(schema.requireTriggers(link, call.what()))
-                        .then(schema.warnOfGaps(link)));
+                monitored -> monitored
+                        .row(call)
+                        .then(dialect.schema.requireTriggers(monitored, call.what()))
+                        .then(dialect.schema.logWarnings(monitored)));
     }
 
     @Override
     public Mono<Void> enforce(String table, String resource) {
-        return committed(fence.enforce(table, resource)).then();
+        return execute(fence.enforce(table, resource)).then();
     }
 
     @Override
     public Mono<Void> lift(String table) {
-        return committed(fence.lift(table)).then();
+        return execute(fence.lift(table)).then();
     }
 
     @Override
     public Mono<Void> fenceRows(RowFence rows) {
-        return committed(fence.fenceRows(rows)).then();
+        return execute(fence.fenceRows(rows)).then();
     }
 
     @Override
     public Call<Void> advance(String resource, FencingToken token) {
         FenceCall call = advanceCall(resource, token);
-        return new Call<>(
+        Mono<Void> advance = runner.execute(
                 call.what(),
-                runner.execute(
-                        call.what(), link -> ofFence(call, commit(link, call)).then()));
+                monitored -> explainLockTimeout(call, commit(monitored, call)).then());
+        return new Call<>(call.what(), advance);
     }
 
-    /** Each lease sends this call, so it binds only the values that change, and replies without a row. */
+    /**
+     * Builds an advance that binds only resource, token and holder and returns no row, because every lease sends it.
+     */
     private FenceCall advanceCall(String resource, FencingToken token) {
         FenceCall full = fence.advance(resource, token);
         return new FenceCall(full.what(), advanceSql, 0, full.parameters().subList(0, 3));
     }
 
-    /** A cancel takes effect after the running statement. */
+    /** Advances the fences in batches, each with its own commit. A cancellation takes effect between two batches. */
     @Override
     public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
         BulkAdvance all = fence.advance(tokens);
-        String what = all.call().what();
-        return new Call<>(
-                what,
-                Mono.fromSupplier(progress)
-                        .flatMap(advanced -> runner.execute(
-                                what,
-                                link -> Mono.just(all)
-                                        .expand(next -> advance(link, next, advanced))
-                                        .then())));
+        String description = all.call().what();
+        Mono<Void> batches = Mono.fromSupplier(progress)
+                .flatMap(advanced -> runner.execute(
+                        description,
+                        monitored -> Mono.just(all)
+                                .expand(next -> advance(monitored, next, advanced))
+                                .then()));
+        return new Call<>(description, batches);
     }
 
     private Mono<BulkAdvance> advance(
-            MonitoredSession<?> link, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
-        if (next.isDone() || link.isCancelled()) {
+            MonitoredSession<?> monitored, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
+        if (next.isDone() || monitored.isCancelled()) {
             return Mono.empty();
         }
         FenceCall call = next.call();
-        return ofFence(call, commit(link, call)).map(reply -> {
+        return explainLockTimeout(call, commit(monitored, call)).map(reply -> {
             next.advanced(reply.number()).forEach(one -> advanced.accept(one.getKey(), one.getValue()));
             return next.answered(reply.number());
         });
@@ -150,104 +150,94 @@ final class PostgresFences implements Fences {
 
     @Override
     public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
-        return committed(fence.advance(rows, key, token)).then();
+        return execute(fence.advance(rows, key, token)).then();
     }
 
     /**
-     * The caller does not wait, because it may hold the pool's only connection. A short statement timeout ends the wait
-     * for a fence before the lock timeout can.
+     * After a wait for the fence has timed out, terminates an earlier holder's session that has stalled in the middle
+     * of a request. This runs in the background, because the caller may hold the pool's only connection. A statement
+     * timeout counts too, since it can expire before the lock timeout.
      */
     @Override
     public void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {
-        if (errors.isLockTimeout(error) || hasState(error, STATEMENT_TIMEOUT)) {
+        if (dialect.errors.isLockTimeout(error) || dialect.isCausedBy(error, STATEMENT_TIMEOUT)) {
             FenceCall call = OperatorCalls.endStuck(resource, token);
-            committed(call)
-                    .onErrorResume(e -> hasState(e, NO_ROUTINE), outdated -> committed(ofPreviousRelease(call)))
-                    .subscribe(
-                            null,
-                            e -> LOG.warn(
-                                    "Could not look for a holder that blocks its successor on resource '" + resource
-                                            + "'; end that holder's session if it stays",
-                                    e));
+            String warning = "Could not look for a holder that blocks its successor on resource '" + resource
+                    + "'; end that holder's session if it stays";
+            FenceCall fallback = InstalledSchema.endStuckFallback(call);
+            execute(call)
+                    .onErrorResume(e -> dialect.isCausedBy(e, NO_ROUTINE), outdated -> execute(fallback))
+                    .subscribe(null, e -> LOG.warn(warning, e));
         }
     }
 
-    private boolean hasState(Throwable translated, String state) {
-        Throwable cause = translated.getCause();
-        return cause != null && state.equals(dialect.state(cause));
-    }
-
-    private static FenceCall ofPreviousRelease(FenceCall call) {
-        return new FenceCall(call.what(), call.sql().replace("_2(", "("), call.first(), call.parameters());
-    }
-
-    /** After a lock timeout, a second statement finds the blocking session, so that the error can name it. */
+    /** Makes the fence reject tokens up to {@code upTo}. After a lock timeout, the error names the blocking session. */
     @Override
     public Call<Boolean> fenceOff(String resource, long upTo) {
         FenceCall call = OperatorCalls.fenceOff(resource, upTo, runner.options());
-        Mono<String> blocker = ask(OperatorCalls.blocker(resource)).onErrorReturn("");
-        return new Call<>(
-                call.what(),
-                committed(call)
-                        .map(reply -> reply.count() > 0)
-                        .onErrorResume(
-                                errors::isLockTimeout,
-                                timeout -> blocker.flatMap(
-                                        session -> Mono.error(OperatorCalls.blocked(call, session, timeout)))));
+        Mono<String> blocker = query(OperatorCalls.blocker(resource)).onErrorReturn("");
+        Function<Throwable, Mono<Boolean>> nameBlocker =
+                timeout -> blocker.flatMap(session -> Mono.error(OperatorCalls.blocked(call, session, timeout)));
+        Mono<Boolean> hasFence = execute(call).map(reply -> reply.count() > 0);
+        return new Call<>(call.what(), hasFence.onErrorResume(dialect.errors::isLockTimeout, nameBlocker));
     }
 
     @Override
     public Mono<String> highestToken(String resource) {
-        return ask(OperatorCalls.highestToken(resource));
+        return query(OperatorCalls.highestToken(resource));
     }
 
     @Override
-    public Mono<Void> check(MonitoredSession<?> callers, String resource, FencingToken token) {
-        return check(callers, fence.check(resource, token), List.of(token));
+    public Mono<Void> check(MonitoredSession<?> monitored, String resource, FencingToken token) {
+        return check(monitored, fence.check(resource, token), List.of(token));
     }
 
     @Override
-    public Mono<Void> check(MonitoredSession<?> callers, Map<String, FencingToken> tokens) {
-        return check(callers, fence.check(tokens), List.copyOf(tokens.values()));
+    public Mono<Void> check(MonitoredSession<?> monitored, Map<String, FencingToken> tokens) {
+        return check(monitored, fence.check(tokens), List.copyOf(tokens.values()));
     }
 
     /**
-     * Checks in a caller's transaction. In auto-commit, the fence's lock would end with the check and protect nothing.
-     * If the driver does not know the state, a statement therefore goes ahead that fails outside a transaction. (E5)
+     * Checks the tokens in the application's open transaction. In auto-commit, the row lock would end with the check
+     * and protect nothing. If the driver does not know the transaction state, the check is therefore preceded by a
+     * statement that fails outside a transaction. (E5)
      */
-    private Mono<Void> check(MonitoredSession<?> callers, FenceCall call, List<FencingToken> tokens) {
+    private Mono<Void> check(MonitoredSession<?> monitored, FenceCall call, List<FencingToken> tokens) {
         return Mono.deferContextual(context -> {
                     KeepAlive holder = KeepAlive.of(leases, context, tokens, runner.options());
-                    Mono<Reply> check = ofFence(call, callers.send(holder.limited(call)));
-                    Mono<Reply> inTransaction = switch (callers.session().state()) {
+                    Mono<Reply> check = explainLockTimeout(call, monitored.send(holder.limited(call)));
+                    Mono<Reply> inTransaction = switch (monitored.session().state()) {
                         case OPEN -> check;
-                        case UNKNOWN -> MonitoredSession.pipeline(callers.send(PostgresFence.stillOpen()), check);
+                        case UNKNOWN -> MonitoredSession.pipeline(monitored.send(PostgresFence.stillOpen()), check);
                         case AUTO_COMMIT -> Mono.error(FenceErrors.autoCommit(call.what()));
                     };
-                    return inTransaction.doOnSuccess(passed -> keepAlive(holder, callers));
+                    return inTransaction.doOnSuccess(passed -> keepAlive(holder, monitored));
                 })
-                .onErrorMap(e -> errors.own(call.what(), Stage.OPEN, e))
+                .onErrorMap(e -> dialect.errors.own(call.what(), Stage.OPEN, e))
                 .then();
     }
 
-    /** BEGIN and the check take one round trip. */
+    /** Plans a guarded transaction. BEGIN and the check share a round trip; a completed operation skips the work. */
     @Override
     public GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation) {
         FenceCall call = operation == null ? fence.check(resource, token) : fence.checkOnce(resource, token, operation);
-        return dialect.form(
+        return dialect.plan(
                 operation == null ? fence.write(resource, token) : call.what(),
                 transaction -> begin(transaction, call, token).map(reply -> operation == null || reply.isTrue()),
                 PostgresFence.commit());
     }
 
-    /** An entry keeps its token the highest until the transaction ends, so the commit needs no check. */
+    /**
+     * Adds an entry check for the caller's other leases to a write. Its advisory locks keep those fences from rising
+     * until the transaction ends, so the commit does not check them again.
+     */
     @Override
     public GuardTransaction.Plan entering(
             GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
         return write.afterOpen(transaction -> {
-            MonitoredSession<?> link = transaction.monitored();
-            TransactionFence entries = transactionFence(link, write.description(), others, new SessionState());
-            return dialect.learnVersion(link).then(link.limit(Mono.defer(entries::check)));
+            MonitoredSession<?> monitored = transaction.monitored();
+            TransactionFence otherFences = transactionFence(monitored, write.description(), others, new SessionState());
+            return dialect.learnVersion(monitored).then(monitored.limit(Mono.defer(otherFences::check)));
         });
     }
 
@@ -257,44 +247,46 @@ final class PostgresFences implements Fences {
     }
 
     /**
-     * Advances inside the work's transaction, which saves a commit. The server declines for a new fence and above READ
-     * COMMITTED. The guard then rolls back, commits the advance alone, and begins again, in one more round trip. (E2)
+     * Plans a write that advances the fence in the work's transaction, which saves a commit. The routine returns false
+     * for a new fence, for a token that is not higher, and above READ COMMITTED. The guard then rolls back, commits the
+     * advance separately, and begins again, in one more round trip. (E2)
      */
     private GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
         FenceCall enter = fence.tryEnter(resource, token);
-        Function<GuardTransaction<?>, Mono<Reply>> apart = transaction -> {
+        Function<GuardTransaction<?>, Mono<Boolean>> advanceSeparately = transaction -> {
             PostgresScript script = advancing(new PostgresScript().add("ROLLBACK"), Map.of(resource, token));
-            Mono<Reply> advance = transaction.monitored().send(script.toSql(false));
-            return MonitoredSession.pipeline(
-                    ofFence(enter, advance), begin(transaction, fence.check(resource, token), token));
+            Mono<Reply> advance =
+                    explainLockTimeout(enter, transaction.monitored().send(script.toSql(false)));
+            Mono<Reply> check = begin(transaction, fence.check(resource, token), token);
+            return MonitoredSession.pipeline(advance, check).thenReturn(true);
         };
-        return dialect.form(
-                fence.write(resource, token),
-                transaction -> begin(transaction, enter, token)
-                        .flatMap(reply -> reply.isTrue()
-                                ? Mono.just(true)
-                                : apart.apply(transaction).thenReturn(true)),
-                PostgresFence.commit());
+        Function<GuardTransaction<?>, Mono<Boolean>> open = transaction -> begin(transaction, enter, token)
+                .flatMap(reply -> reply.isTrue() ? Mono.just(true) : advanceSeparately.apply(transaction));
+        return dialect.plan(fence.write(resource, token), open, PostgresFence.commit());
     }
 
     private Mono<Reply> begin(GuardTransaction<?> transaction, FenceCall check, FencingToken token) {
         KeepAlive holder = KeepAlive.of(leases, transaction.context(), List.of(token), runner.options());
         transaction.keepAliveDuringWork(() -> keepAlive(holder, transaction.monitored()));
-        return ofFence(check, dialect.begin(transaction.monitored(), holder.limited(check)));
+        return explainLockTimeout(check, dialect.begin(transaction.monitored(), holder.limited(check)));
     }
 
     /**
-     * Sends keep-alives while the server reports a checked transaction. The idle timeout that ends the transaction of a
-     * paused holder would otherwise end that of a live holder too, whose work waits for another service.
+     * Sends keepalive statements while the lease is valid and the checked transaction is open. Otherwise
+     * {@code idle_in_transaction_session_timeout}, which is meant for a paused holder, would also terminate a live one
+     * whose work waits for another service.
      */
-    private Disposable keepAlive(KeepAlive holder, MonitoredSession<?> link) {
-        return holder.start(firstLook, link.session(), HolderSilence.SIGN, Reply::isTrue);
+    private Disposable keepAlive(KeepAlive holder, MonitoredSession<?> monitored) {
+        return holder.start(keepAliveTimer, monitored.session(), HolderSilence.SIGN, Reply::isTrue);
     }
 
     @Override
     public TransactionFence transactionFence(
-            MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes) {
-        return new PostgresTransactionFence(callers, this, dialect, what, tokens, notes);
+            MonitoredSession<?> monitored,
+            String description,
+            SortedMap<String, FencingToken> tokens,
+            SessionState sessionState) {
+        return new PostgresTransactionFence(monitored, this, dialect, description, tokens, sessionState);
     }
 
     @Override
@@ -312,7 +304,10 @@ final class PostgresFences implements Fences {
         return update(fence.update(rows, key, token, sql), () -> fence.confirm(rows, key, token));
     }
 
-    /** With a count of 0, the server may not have evaluated the fence, so a second statement confirms the token. */
+    /**
+     * Runs a statement that contains its own fence condition, and emits its row count. If that is 0, the server may not
+     * have evaluated the condition, so a second statement confirms the token.
+     */
     private Update update(FenceCall call, Supplier<FenceCall> confirm) {
         return new Update(
                 call.what(),
@@ -320,19 +315,19 @@ final class PostgresFences implements Fences {
                 true,
                 values -> runner.executeUserSql(
                         call.what(),
-                        link -> PostgresDialect.confirmed(call.what(), link.send(Sql.of(call, values.list())))
+                        monitored -> PostgresDialect.confirmed(call.what(), monitored.send(Sql.of(call, values.list())))
                                 .flatMap(reply -> {
                                     if (!reply.rows().isEmpty()) {
                                         return Mono.just(reply.number());
                                     }
                                     return reply.count() > 0
                                             ? Mono.just(reply.count())
-                                            : commit(link, confirm.get()).thenReturn(0L);
+                                            : commit(monitored, confirm.get()).thenReturn(0L);
                                 })));
     }
 
-    private Mono<String> ask(FenceCall call) {
-        return runner.query(call.what(), link -> link.row(call).map(Reply::text));
+    private Mono<String> query(FenceCall call) {
+        return runner.query(call.what(), monitored -> monitored.row(call).map(Reply::text));
     }
 
     /** Returns the resource, the token and the holder as the guard's routines take them. */
@@ -340,12 +335,12 @@ final class PostgresFences implements Fences {
         return fence.confirm(resource, token).parameters();
     }
 
-    /** Adds a whole transaction that advances the fences to a script, unless there are none. */
+    /** Appends a complete transaction that advances these fences, or nothing if there are none. */
     PostgresScript advancing(PostgresScript script, Map<String, FencingToken> tokens) {
         if (tokens.isEmpty()) {
             return script;
         }
-        script.add(OWN_BEGIN);
+        script.add(BEGIN);
         tokens.forEach((resource, token) -> {
             FenceCall call = advanceCall(resource, token);
             script.add(call.sql(), call.parameters());
@@ -353,16 +348,18 @@ final class PostgresFences implements Fences {
         return script.add("COMMIT");
     }
 
-    private Mono<Reply> committed(FenceCall call) {
-        return runner.execute(call.what(), link -> commit(link, call));
+    /** Borrows a connection and runs the call in auto-commit. */
+    private Mono<Reply> execute(FenceCall call) {
+        return runner.execute(call.what(), monitored -> commit(monitored, call));
     }
 
-    private static Mono<Reply> commit(MonitoredSession<?> link, FenceCall call) {
-        return PostgresDialect.confirmed(call.what(), link.send(call));
+    /** Sends a call that commits by itself, and fails if a synchronous standby did not confirm it. */
+    private static Mono<Reply> commit(MonitoredSession<?> monitored, FenceCall call) {
+        return PostgresDialect.confirmed(call.what(), monitored.send(call));
     }
 
     /** Explains the lock timeout of a statement that waits only for a fence. */
-    private Mono<Reply> ofFence(FenceCall call, Mono<Reply> statement) {
-        return statement.onErrorMap(e -> errors.ofFence(call.what(), e));
+    private Mono<Reply> explainLockTimeout(FenceCall call, Mono<Reply> statement) {
+        return statement.onErrorMap(e -> dialect.errors.ofFence(call.what(), e));
     }
 }

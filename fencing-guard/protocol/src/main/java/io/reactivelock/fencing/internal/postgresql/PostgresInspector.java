@@ -7,14 +7,21 @@ import io.reactivelock.fencing.internal.session.Reply;
 import java.util.Locale;
 import reactor.core.publisher.Mono;
 
-/** Reads {@code pg_stat_activity}, which shows a login role the details of its own sessions. */
+/**
+ * Finds out whether the server is still working for a connection that has not replied for a while. Dead-connection
+ * detection calls it with a second connection, on which it queries {@code pg_stat_activity}; that view shows a login
+ * role the details of its own sessions. Stateless.
+ */
 enum PostgresInspector implements SessionInspector {
     INSTANCE;
 
     /**
-     * After a failover, a younger session can have the same id. A pooler greets with ids of its own, which the asking
-     * connection notices. A role that the pool has set would not see the sessions, and a search path could lead to
-     * other functions. The text ends with a rollback, because a borrowed connection can bring a foreign transaction.
+     * Emits whether the silent connection's backend is running a statement. It must be older than the silence, because
+     * a process id can be reused after a failover. Behind a pooler, the ids from the handshake are not the server's, so
+     * any long-running statement of the same user counts.
+     *
+     * <p>The query resets the role, which could hide the sessions, and the search_path, which could lead to other
+     * functions. It ends with ROLLBACK, because a borrowed connection may arrive with an open transaction.
      */
     @Override
     public Mono<Boolean> isActive(Probe other, PhysicalConnection silent, long silentSeconds) {

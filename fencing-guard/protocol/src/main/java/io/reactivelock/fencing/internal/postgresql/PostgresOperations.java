@@ -20,16 +20,18 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The operation ids in PostgreSQL's {@code fencing_guard_operation}. An attempt stores its id in the transaction of its
- * work, so both commit or neither does. A second attempt waits for that transaction, because only its end shows whether
- * the work is done.
+ * Stores the ids and results of idempotent operations in the table {@code fencing_guard_operation}, for {@code Once}
+ * and the idempotency filters. Immutable, and called from any thread.
+ *
+ * <p>An attempt inserts its id in the transaction of its work, so both commit or neither does. A concurrent attempt
+ * with the same id waits for that transaction, because only its outcome shows whether the work is done.
  */
 record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) implements Operations {
     /** Keeps a pipelined statement from committing by itself, if the transaction has not begun or has ended. */
     private static final String IF_OPEN =
             " WHERE pg_catalog.current_setting('fencing_guard.own', true) OPERATOR(pg_catalog.=) 'open'";
 
-    /** An UPDATE would read the table, so that unrelated operations would conflict at SERIALIZABLE. */
+    /** Stores a result with an upsert. An UPDATE would read the table, and conflict with others at SERIALIZABLE. */
     private static final String STORE = "INSERT INTO fencing_guard_operation (resource, operation, result)"
             + " SELECT $1, fencing_guard_operation_name($2), $3" + IF_OPEN
             + " ON CONFLICT (resource, operation) DO UPDATE SET result = EXCLUDED.result";
@@ -39,25 +41,26 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
             + " AND operation OPERATOR(pg_catalog.=) fencing_guard_operation_name($2::pg_catalog.text)"
             + " AND result IS NOT NULL";
 
-    /** The first call of a JVM blocks while it reads the guard's SQL from the class path. */
+    /** Returns a factory for one consumer's operations. The first call in a JVM blocks to read the SQL script. */
     @Override
     public Function<String, Operation> of(String consumer, Duration maxWait) {
         PostgresFence fence = PostgresFence.create(runner.options().lockTimeout(maxWait));
-        return id -> new Id(dialect, consumer, id, fence.once(consumer, id));
+        return id -> new StoredOperation(dialect, consumer, id, fence.once(consumer, id));
     }
 
-    private record Id(PostgresDialect dialect, String consumer, String id, FenceCall once) implements Operation {
+    private record StoredOperation(PostgresDialect dialect, String consumer, String id, FenceCall once)
+            implements Operation {
         @Override
         public String description() {
             return once.what();
         }
 
         @Override
-        public Mono<Start> begin(MonitoredSession<?> link) {
-            return started(link.row(once));
+        public Mono<Start> begin(MonitoredSession<?> monitored) {
+            return started(monitored.row(once));
         }
 
-        /** Sends the id behind BEGIN without a wait, which saves a round trip. {@link #IF_OPEN} makes that safe. */
+        /** Pipelines BEGIN and the insert of the id, which saves a round trip. {@link #IF_OPEN} makes that safe. */
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
             return started(MonitoredSession.pipeline(
@@ -66,18 +69,20 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         private Mono<Start> started(Mono<Reply> call) {
-            FenceErrors errors = dialect.errors();
+            FenceErrors errors = dialect.errors;
             return call.map(reply -> new Start(reply.isTrue(), (String) reply.value(1)))
                     .onErrorMap(e -> errors.own(description(), Stage.OPEN, errors.ofOperation(description(), e)));
         }
 
         @Override
-        public Mono<?> store(MonitoredSession<?> link, String result, int maxResult) {
+        public Mono<?> store(MonitoredSession<?> monitored, String result, int maxResult) {
             FenceCall call = OperationCalls.remember(consumer, id, result, maxResult);
-            return link.send(call).onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e));
+            return monitored.send(call).onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e));
         }
 
-        /** The result can travel with the commit, because PostgreSQL commits nothing after a failed statement. */
+        /**
+         * Sends the result together with the COMMIT. That is safe, because a failed statement aborts the transaction.
+         */
         @Override
         public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
             OperationLimits.requireResult(result, maxResult);
@@ -88,8 +93,9 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         @Override
-        public Mono<String> lookUp(MonitoredSession<?> link) {
-            return link.send(new Sql(LOOK_UP, List.of(consumer, id), false))
+        public Mono<String> lookUp(MonitoredSession<?> monitored) {
+            return monitored
+                    .send(new Sql(LOOK_UP, List.of(consumer, id), false))
                     .filter(reply -> !reply.rows().isEmpty())
                     .map(Reply::text);
         }
@@ -106,13 +112,16 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
                 consumer == null ? PostgresFence.forget(age, most) : OperationCalls.forget(consumer, age, most);
         return runner.execute(
                 call.what(),
-                link -> PostgresDialect.confirmed(call.what(), link.row(call)).map(Reply::number));
+                monitored -> PostgresDialect.confirmed(call.what(), monitored.row(call))
+                        .map(Reply::number));
     }
 
-    /** Above READ COMMITTED, the snapshot of a waiting attempt lacks the id that it has waited for. */
+    /**
+     * Returns whether the error is a serialization failure. Above READ COMMITTED, an attempt gets one if a concurrent
+     * attempt has committed the same id after its snapshot was taken.
+     */
     @Override
     public boolean isOvertaken(Throwable error) {
-        Throwable cause = error.getCause();
-        return cause != null && "40001".equals(dialect.state(cause));
+        return dialect.isCausedBy(error, "40001");
     }
 }

@@ -5,12 +5,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Statements of the guard that leave as one text, so that they share a round trip and the server stops at the first
- * error. The values stay apart from the text, which is therefore the same for each lease, and can be prepared.
+ * Joins several of the guard's statements into one SQL string, so that they share a round trip and the server stops at
+ * the first error. The values stay separate, so the string is the same for each lease and can be prepared. Each request
+ * builds its own instance. Not thread-safe.
  */
 final class PostgresScript {
-    /** A script with more values has a rare number of leases, and would only fill the caches of driver and server. */
-    private static final int MOST_BOUND = 64;
+    /** The most values to bind. Longer scripts rarely repeat, and would only fill the prepared statement caches. */
+    private static final int MAX_BOUND = 64;
 
     private final StringBuilder text = new StringBuilder(128);
     private final List<Object> values = new ArrayList<>();
@@ -21,12 +22,13 @@ final class PostgresScript {
 
     /** Adds a statement whose parameters count from {@code $1}. */
     PostgresScript add(String statement, List<Object> parameters) {
-        PostgresText.appendRenumbered(text.append(text.isEmpty() ? "" : "; "), statement, values.size());
+        ParameterRewriter.appendRenumbered(text.append(text.isEmpty() ? "" : "; "), statement, values.size());
         values.addAll(parameters);
         return this;
     }
 
+    /** Returns the request. Unless its values are bound, {@link PostgresDialect#forDriver} turns them into literals. */
     Sql toSql(boolean mayBind) {
-        return new Sql(text.toString(), values, false, !mayBind || values.size() > MOST_BOUND);
+        return new Sql(text.toString(), values, false, !mayBind || values.size() > MAX_BOUND);
     }
 }

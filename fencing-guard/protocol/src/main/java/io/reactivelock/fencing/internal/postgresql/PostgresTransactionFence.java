@@ -30,39 +30,44 @@ import reactor.core.publisher.Mono;
 import reactor.util.concurrent.Queues;
 
 /**
- * The entries on PostgreSQL. An entry is the check: it keeps the token the highest until the transaction ends. The same
- * call travels in one text with each COMMIT, where it returns at once, or enters a transaction that has not entered yet.
+ * Fences an application's transactions on one PostgreSQL connection. {@code ApplicationTransaction} calls it around each
+ * statement, commit and rollback, from the application's or the driver's threads, one step at a time.
+ *
+ * <p>The entry check takes a shared advisory lock for each lease and compares its token. No fence can rise until the
+ * transaction ends. The same call is sent with each COMMIT, where it verifies the fence's triggers, and checks a
+ * transaction that has had no entry check.
  *
  * <pre>
- * a statement in auto-commit             runs
- * -------------------------------------  ------------------------------------------------------------------
- * only begins a transaction, or reads    as it is; the transaction enters at its next statement
- * may commit, is a batch, or sets a mode as it is, between an entry of the whole session and its end
- * the same, behind a pooler              in a hidden transaction, where the server refuses a procedure's commit
- * any other write                        in a hidden transaction, which the driver does not know of
+ * a statement in auto-commit that         runs
+ * --------------------------------------  --------------------------------------------------------------------
+ * only reads, or begins a transaction     unchanged; the entry check precedes the transaction's next statement
+ * may commit, is a batch, or sets a mode  unchanged, under the session-level locks of a SessionEntry
+ * does so behind a pooler                 in a hidden transaction, where the server rejects a procedure's COMMIT
+ * is any other write                      in a hidden transaction, which the guard begins and commits with SQL
  * </pre>
- *
- * <p>A transaction that starts with LOCK TABLE also gets an entry of the whole session.
  */
 final class PostgresTransactionFence implements TransactionFence {
 
     /** The SQLSTATEs of the guard's routines, and those of a missing table or routine. */
-    private static final Pattern OF_GUARD = Pattern.compile("FG...|42P01|42883");
+    private static final Pattern GUARD_STATES = Pattern.compile("FG...|42P01|42883");
 
     /** The SQLSTATEs of an entry that meets a higher fence, an uncommitted advance, or a disabled trigger. */
     private static final Set<String> LOST_ENTRY = Set.of("FG001", "55P03", "42883");
 
-    private static final String ABORTED = "25P02";
     private static final String CANNOT_COMMIT = "2D000";
     private static final String POOLER = "behind a pooler, the guard cannot fence the statements that follow a commit"
             + " inside a procedure or a text; connect to the server directly, commit from the application, or exempt"
             + " this call with HeldLock.unfenced or R2dbcFencingGuard::unchecked";
+    private static final String LOCK_LOST = "the statement has lost the guard's advisory lock, and may have committed"
+            + " after a later holder; check the data, and do not call pg_advisory_unlock_all under a lock";
+    private static final String BATCH_ROLLED_BACK = "the server has rolled back all statements of this batch, because"
+            + " one has failed; correct that one, and send the batch again";
 
-    private final MonitoredSession<?> link;
+    private final MonitoredSession<?> monitored;
     private final PostgresFences fences;
     private final PostgresDialect dialect;
-    private final String what;
-    private final SessionState notes;
+    private final String description;
+    private final SessionState sessionState;
 
     /** The resource, the token and the holder of each lease. */
     private final List<List<Object>> leases;
@@ -71,47 +76,47 @@ final class PostgresTransactionFence implements TransactionFence {
 
     private volatile @Nullable Sql entry;
 
-    /** Whether an entry has been sent. This only saves calls, because the server keeps its own note of the entry. */
+    /** Whether the entry check has been sent. This only saves calls, because the server keeps its own record. */
     private volatile boolean hasEntered;
 
-    /** Completes with the reply to an entry that was pipelined with the application's statements. */
+    /** Completes with the reply to an entry check that was pipelined with the application's statements. */
     private volatile Mono<Void> entryReply = Mono.empty();
 
     private final AtomicInteger statementsBehindEntry = new AtomicInteger();
 
-    /** Whether a statement was sent in auto-commit under the session's entry, so that it may have committed. */
-    private volatile boolean runsAlone;
+    /** Whether a statement was sent in auto-commit under a {@link SessionEntry}, so that it may have committed. */
+    private volatile boolean mayHaveCommitted;
 
     /** Whether the application has sent a statement in this transaction. */
     private volatile boolean hasStatements;
 
-    /** The begin of this transaction, or null if the guard could not repeat it. */
+    /** Begins this transaction again with the same settings; null if that is impossible. */
     private volatile @Nullable Mono<Void> beginAgain;
 
-    /** Whether the transaction began in auto-commit, so that the driver may refuse to end it. */
-    private volatile boolean isBegunByText;
+    /** Whether SQL began the transaction in auto-commit mode, where the driver may not roll it back. */
+    private volatile boolean isBegunBySql;
 
-    /** Whether the application believes that no transaction is open. */
+    /** Whether the guard has wrapped an auto-commit statement in a transaction that the application does not see. */
     private volatile boolean isHidden;
 
-    /** Whether the driver has noted an isolation level for this transaction, which only its own commit forgets. */
+    /** Whether the driver remembers a setting for this transaction, which only its own commit or rollback resets. */
     private volatile boolean needsDriver;
 
     PostgresTransactionFence(
-            MonitoredSession<?> link,
+            MonitoredSession<?> monitored,
             PostgresFences fences,
             PostgresDialect dialect,
-            String what,
+            String description,
             SortedMap<String, FencingToken> tokens,
-            SessionState notes) {
-        this.link = link;
+            SessionState sessionState) {
+        this.monitored = monitored;
         this.fences = fences;
         this.dialect = dialect;
-        this.what = what;
-        this.notes = notes;
+        this.description = description;
+        this.sessionState = sessionState;
         this.leases = new ArrayList<>(tokens.size());
         tokens.forEach((resource, token) -> leases.add(fences.parameters(resource, token)));
-        this.sessionEntry = new SessionEntry(link, leases);
+        this.sessionEntry = new SessionEntry(monitored, leases);
     }
 
     @Override
@@ -122,33 +127,33 @@ final class PostgresTransactionFence implements TransactionFence {
     @Override
     public Mono<Void> advance(SortedMap<String, FencingToken> due) {
         // No transaction is open, so one that follows without a call of begin has no settings to repeat.
-        beginAgain = Mono.defer(() -> link.session().state() == SqlSession.State.OPEN
+        beginAgain = Mono.defer(() -> monitored.session().state() == SqlSession.State.OPEN
                 ? Mono.empty()
-                : link.send("BEGIN").then());
+                : monitored.send("BEGIN").then());
         if (due.isEmpty()) {
             return Mono.empty();
         }
-        // A refused advance leaves its own transaction aborted, which a driver in auto-commit would not roll back.
-        return own(advancing(due)).doOnError(e -> isBegunByText = true).then();
+        // A rejected advance leaves its own transaction aborted, which a driver in auto-commit would not roll back.
+        return sendScript(advancing(due)).doOnError(e -> isBegunBySql = true).then();
     }
 
     @Override
     public Mono<Void> open(SortedMap<String, FencingToken> due) {
-        return own(entering(advancing(due).add("BEGIN")))
+        return sendScript(appendChecks(advancing(due).add("BEGIN")))
                 .doOnSuccess(entered -> hasEntered = true)
                 .then();
     }
 
     /**
-     * Begins without an entry. The entry takes the transaction's snapshot, after which the server would refuse the
-     * application's choice of an isolation level. It therefore waits for the first statement.
+     * Begins the transaction, but postpones the entry check until the first statement. The check takes a snapshot,
+     * after which the server would reject {@code SET TRANSACTION ISOLATION LEVEL}.
      */
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning) {
-        needsDriver |= beginning.setsIsolation();
-        // A driver that begins twice with an isolation level takes it for the level of the session afterwards.
-        beginAgain = needsDriver || link.session().state() == SqlSession.State.OPEN ? null : ofDriver;
-        return ofDriver;
+    public Mono<Void> begin(Mono<Void> driverCall, BeginOptions options) {
+        needsDriver |= options.setsIsolation();
+        // After a second begin with an isolation level, the driver would keep that level as the session's default.
+        beginAgain = needsDriver || monitored.session().state() == SqlSession.State.OPEN ? null : driverCall;
+        return driverCall;
     }
 
     @Override
@@ -159,7 +164,7 @@ final class PostgresTransactionFence implements TransactionFence {
     @Override
     public Mono<Void> beforeAutoCommitStatement(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
-        isBegunByText = true;
+        isBegunBySql = true;
         hasStatements = true;
         if (!statement.mayWrite()) {
             return statement.has(StatementKind.TABLE_LOCK)
@@ -169,48 +174,49 @@ final class PostgresTransactionFence implements TransactionFence {
         if (!statement.mayChangeTransaction()
                 && !statement.has(StatementKind.MODE)
                 && !statement.has(StatementKind.SERIES)) {
-            return hide(due);
+            return beginHidden(due);
         }
         return enterSession(advancing(due)).flatMap(isDirect -> {
             if (isDirect) {
-                runsAlone = true;
+                mayHaveCommitted = true;
                 return Mono.empty();
             }
-            return statement.worksAfterEnd() ? Mono.error(refusal(POOLER, null)) : hide(new TreeMap<>());
+            return statement.worksAfterEnd()
+                    ? Mono.error(failure(Kind.PERMANENT, POOLER, null))
+                    : beginHidden(new TreeMap<>());
         });
     }
 
     /**
-     * Checks in a transaction that is explicitly READ WRITE. The entry skips a read-only transaction, and maintenance
-     * also runs in a session whose transactions are read-only by default.
+     * Checks the tokens before a statement such as VACUUM, in a separate transaction. That is explicitly READ WRITE,
+     * because the check skips read-only transactions, which may be the session's default.
      */
     @Override
     public Mono<Void> beforeMaintenance(SortedMap<String, FencingToken> due) {
-        return own(entering(advancing(due).add("BEGIN READ WRITE")).add("COMMIT"))
-                .doOnError(e -> isBegunByText = true)
+        return sendScript(appendChecks(advancing(due).add("BEGIN READ WRITE")).add("COMMIT"))
+                .doOnError(e -> isBegunBySql = true)
                 .then();
     }
 
     /** Opens a transaction around a write in auto-commit, because an entry lasts only as long as its transaction. */
-    private Mono<Void> hide(SortedMap<String, FencingToken> due) {
+    private Mono<Void> beginHidden(SortedMap<String, FencingToken> due) {
         isHidden = true;
         return open(due);
     }
 
-    /** Enters for the whole session after a script, and emits false behind a pooler. */
+    /** Runs the script and then takes the session-level locks. Emits false behind a pooler. */
     private Mono<Boolean> enterSession(PostgresScript script) {
-        return sessionEntry.enter(
-                script.add(PostgresFences.OWN_BEGIN), dialect.schema().sessionEntry(), this::own);
+        return sessionEntry.enter(script.add(PostgresFences.BEGIN), dialect.schema.sessionEntry(), this::sendScript);
     }
 
     /**
-     * Enters ahead of a LOCK TABLE that starts a transaction, so that the next holder can free the table. An entry of
-     * the transaction would take its snapshot before that lock, and fix its isolation level. The session enters
-     * instead, and the transaction, which is still empty, begins again.
+     * Takes the session-level locks before a LOCK TABLE that starts a transaction, so that the next holder can
+     * terminate this session and free the table. The usual entry check would take the snapshot before the table is
+     * locked. The transaction is still empty, so it is rolled back and begun again.
      */
     private Mono<Void> enterAheadOfLock(UnaryOperator<Mono<Void>> step) {
         Mono<Void> again = beginAgain;
-        if (again == null || notes.isExposed() || dialect.calls().hasPooler()) {
+        if (again == null || sessionState.isExposed() || dialect.policy.hasPooler()) {
             return Mono.empty();
         }
         return step.apply(Mono.defer(() -> enterSession(new PostgresScript().add("ROLLBACK")))
@@ -218,26 +224,22 @@ final class PostgresTransactionFence implements TransactionFence {
     }
 
     /**
-     * Leaves after a statement that may have committed, and checks the tokens once more. No fence can rise beside the
-     * session's entry, so a refusal shows that the statement has lost it. Its commits cannot be undone then.
+     * Checks the tokens again after a statement that may have committed, and releases the session-level locks. No fence
+     * can rise while they are held, so a rejection shows that the statement has released them itself. Its commits
+     * cannot be undone, so the outcome is reported as unknown.
      */
-    private Mono<Void> leaveAfterAlone() {
+    private Mono<Void> leaveAfterAutoCommit() {
         return sessionEntry
-                .leave(entering(new PostgresScript().add(PostgresFences.OWN_BEGIN)))
+                .leave(appendChecks(new PostgresScript().add(PostgresFences.BEGIN)))
                 .onErrorResume(error -> LOST_ENTRY.contains(String.valueOf(dialect.state(error)))
-                        ? Mono.error(new FencingGuardException(
-                                Kind.UNKNOWN,
-                                what + ": the statement has lost the guard's advisory lock, and may have committed"
-                                        + " after a later holder; check the data, and do not call"
-                                        + " pg_advisory_unlock_all under a lock",
-                                error))
-                        // The statement keeps its outcome, and the rollback that follows leaves the session.
+                        ? Mono.error(failure(Kind.UNKNOWN, LOCK_LOST, error))
+                        // The statement keeps its outcome, and the rollback that follows releases the locks.
                         : Mono.empty());
     }
 
     /**
-     * Sends the entry ahead of the first statement that needs it. A failed entry aborts the transaction, so the
-     * statement need not wait for its reply. A text with a COMMIT does wait, because it would end the aborted
+     * Pipelines the entry check ahead of the first statement that needs it. A failed check aborts the transaction, so
+     * the statement need not wait for the reply. SQL that contains a COMMIT does wait, because it would end the aborted
      * transaction without an error.
      */
     @Override
@@ -245,15 +247,15 @@ final class PostgresTransactionFence implements TransactionFence {
         boolean isFirst = !hasStatements && !hasEntered;
         hasStatements = true;
         if (statement.has(StatementKind.COMMIT)) {
-            // The commit of an aborted transaction rolls back, unless the text returns to a savepoint first.
+            // The commit of an aborted transaction rolls back, unless the SQL returns to a savepoint first.
             boolean mayRecover = !hasEntered && statement.mayWrite() && statement.has(StatementKind.SETTING);
-            return step.apply(check().onErrorComplete(error -> isAborted(error) && !mayRecover));
+            return step.apply(check().onErrorComplete(error -> dialect.isAborted(error) && !mayRecover));
         }
         if (isFirst && !isReadOnly && statement.has(StatementKind.TABLE_LOCK) && !statement.needsEntry(false)) {
             return enterAheadOfLock(step);
         }
         if (hasEntered && statementsBehindEntry.incrementAndGet() == Queues.SMALL_BUFFER_SIZE) {
-            // r2dbc-postgresql queues exactly as many requests as flatMap sends, so the entry must free its slot.
+            // r2dbc-postgresql 1.1.3 queues only as many requests as flatMap sends, so wait for the check's slot.
             return entryReply;
         }
         if (hasEntered || !statement.needsEntry(isReadOnly) || statement.has(StatementKind.MODE)) {
@@ -264,7 +266,7 @@ final class PostgresTransactionFence implements TransactionFence {
         entryReply = step.apply(check().onErrorComplete(error -> {
                     // A return to a savepoint can revive the transaction, so the next statement must enter again.
                     hasEntered = false;
-                    return isAborted(error);
+                    return dialect.isAborted(error);
                 }))
                 .cache();
         entryReply.subscribe();
@@ -273,7 +275,7 @@ final class PostgresTransactionFence implements TransactionFence {
 
     @Override
     public boolean mayCommit(UserStatement statement) {
-        return runsAlone || statement.has(StatementKind.COMMIT);
+        return mayHaveCommitted || statement.has(StatementKind.COMMIT);
     }
 
     @Override
@@ -285,21 +287,15 @@ final class PostgresTransactionFence implements TransactionFence {
     public Mono<AfterStatement> after(UserStatement statement, boolean hasFailed) {
         hasEntered &= !statement.ends();
         isHidden &= !statement.opens();
-        if (link.session().state() != SqlSession.State.OPEN) {
-            return (runsAlone ? leaveAfterAlone() : Mono.<Void>empty()).thenReturn(AfterStatement.LEAVE);
+        if (monitored.session().state() != SqlSession.State.OPEN) {
+            return (mayHaveCommitted ? leaveAfterAutoCommit() : Mono.<Void>empty()).thenReturn(AfterStatement.LEAVE);
         }
         if (isHidden && hasFailed && hasEntered) {
             // The driver may have failed by itself, after a write. The entry still holds, and a check could only fail.
-            // The commit of an aborted transaction would roll back in silence, and leave a batch its earlier counts.
+            // The commit of an aborted transaction would roll back silently, and leave a batch its earlier counts.
             String commit = statement.has(StatementKind.SERIES) ? "SELECT 1; COMMIT" : "COMMIT";
-            return PostgresDialect.confirmed(what, link.sendWithoutTimeout(commit))
-                    .onErrorMap(
-                            this::isAborted,
-                            aborted -> new FencingGuardException(
-                                    Kind.TRANSIENT,
-                                    what + ": the server has rolled back all statements of this batch, because one has"
-                                            + " failed; correct that one, and send the batch again",
-                                    null))
+            return PostgresDialect.confirmed(description, monitored.sendWithoutTimeout(commit))
+                    .onErrorMap(dialect::isAborted, aborted -> failure(Kind.TRANSIENT, BATCH_ROLLED_BACK, null))
                     .thenReturn(AfterStatement.LEAVE);
         }
         return Mono.just(isHidden ? AfterStatement.COMMIT : AfterStatement.STAY);
@@ -315,7 +311,7 @@ final class PostgresTransactionFence implements TransactionFence {
 
     @Override
     public Throwable explain(Throwable error) {
-        return isHidden && CANNOT_COMMIT.equals(dialect.state(error)) ? refusal(POOLER, error) : error;
+        return isHidden && CANNOT_COMMIT.equals(dialect.state(error)) ? failure(Kind.PERMANENT, POOLER, error) : error;
     }
 
     @Override
@@ -330,102 +326,105 @@ final class PostgresTransactionFence implements TransactionFence {
 
     @Override
     public Mono<Void> check() {
-        // The transaction's entry replaces the one from before a LOCK TABLE. PREPARE TRANSACTION would refuse both.
-        Sql sql = sessionEntry.mayBeHeld() && !runsAlone
-                ? sessionEntry.unlocking(entering(new PostgresScript())).toSql(false)
+        // The transaction's entry replaces the one from before a LOCK TABLE. PREPARE TRANSACTION would reject both.
+        Sql sql = sessionEntry.mayBeHeld() && !mayHaveCommitted
+                ? sessionEntry.appendUnlocks(appendChecks(new PostgresScript())).toSql(false)
                 : entry();
-        return link.sendWithoutTimeout(sql).onErrorMap(this::ofCheck).then();
+        return monitored
+                .sendWithoutTimeout(sql)
+                .onErrorMap(this::translateCheckError)
+                .then();
     }
 
     /**
-     * The driver's commit then finds no transaction or an empty one, or ends an aborted one in its usual way. If the
-     * driver has to send it, it leaves in the same round trip. That is safe after an entry, which is the check.
+     * Sends the commit check and COMMIT as one SQL string, and then calls the driver's commit to update its state. The
+     * driver finds no transaction, an empty one or an aborted one. Its commit is pipelined only after an entry check,
+     * which already keeps the fence from rising.
      */
     @Override
-    public Mono<Void> commit(Mono<Void> ofDriver) {
-        // A driver skips its commit without an open transaction, and would keep its setting. It gets an empty one.
-        boolean sendsTwo = needsDriver && link.session().state() == SqlSession.State.OPEN;
+    public Mono<Void> commit(Mono<Void> driverCall) {
+        // The driver resets its setting only if it commits an open transaction, so an empty one is begun for it.
+        boolean sendsTwo = needsDriver && monitored.session().state() == SqlSession.State.OPEN;
         String end = sendsTwo ? "COMMIT; BEGIN" : "COMMIT";
-        Mono<Reply> own = PostgresDialect.confirmed(what, link.sendWithoutTimeout(entry().followedBy(end)))
-                .onErrorResume(this::isAborted, aborted -> isHidden ? link.send("ROLLBACK") : Mono.empty())
-                .onErrorMap(this::ofCheck);
-        return (sendsTwo && hasEntered ? MonitoredSession.pipeline(own, ofDriver) : own.then(ofDriver))
-                .then(Mono.defer(this::leave));
+        Mono<Reply> sent = monitored.sendWithoutTimeout(entry().followedBy(end));
+        Mono<Reply> commit = PostgresDialect.confirmed(description, sent)
+                .onErrorResume(dialect::isAborted, aborted -> isHidden ? monitored.send("ROLLBACK") : Mono.empty())
+                .onErrorMap(this::translateCheckError);
+        return (sendsTwo && hasEntered ? MonitoredSession.pipeline(commit, driverCall) : commit.then(driverCall))
+                .then(Mono.defer(this::reset));
     }
 
     @Override
-    public Mono<Void> rollBack(Mono<Void> ofDriver) {
-        return (isBegunByText ? dialect.rollBack(link) : Mono.<Void>empty())
-                .then(ofDriver)
-                .then(Mono.defer(this::leave));
+    public Mono<Void> rollBack(Mono<Void> driverCall) {
+        return (isBegunBySql ? dialect.rollBack(monitored) : Mono.<Void>empty())
+                .then(driverCall)
+                .then(Mono.defer(this::reset));
     }
 
-    private Mono<Void> leave() {
+    /** Resets the state for the next transaction, and releases any session-level locks. */
+    private Mono<Void> reset() {
         hasEntered = false;
-        runsAlone = false;
+        mayHaveCommitted = false;
         hasStatements = false;
         beginAgain = null;
-        isBegunByText = false;
+        isBegunBySql = false;
         isHidden = false;
         needsDriver = false;
         return sessionEntry.leave();
     }
 
-    private boolean isAborted(Throwable error) {
-        return ABORTED.equals(dialect.state(error));
-    }
-
     /**
-     * Sends a script ahead of the application's first statement. The application has written nothing yet, so a lost
-     * reply is transient, and a script whose prepared statement is gone can be repeated with literals.
+     * Sends a script ahead of the application's first statement. Nothing has been written yet, so a lost reply is a
+     * transient error, and a script whose prepared statement is gone is retried with literals.
      */
-    private Mono<Reply> own(PostgresScript script) {
-        Sql sql = dialect.calls().of(link, script);
-        Mono<Reply> sent = link.send(sql)
-                .onErrorResume(e -> !isAborted(e) && dialect.calls().givesUpAfter(sql, e)
-                        ? dialect.rollBack(link).then(link.send(script.toSql(false)))
+    private Mono<Reply> sendScript(PostgresScript script) {
+        Sql sql = script.toSql(dialect.policy.preparesScripts(monitored));
+        Mono<Reply> sent = monitored
+                .send(sql)
+                .onErrorResume(e -> !dialect.isAborted(e) && dialect.policy.disableIfLost(sql, e)
+                        ? dialect.rollBack(monitored).then(monitored.send(script.toSql(false)))
                         : Mono.error(e));
-        return PostgresDialect.confirmed(what, sent)
-                .onErrorMap(e -> dialect.translateGuardError(
-                        what, Stage.OPEN, dialect.errors().ofFence(what, e)));
-    }
-
-    /** The errors of the commit itself stay the driver's, so that the application's framework translates them. */
-    private Throwable ofCheck(Throwable error) {
-        FenceErrors errors = dialect.errors();
-        return errors.ofUser(what, Stage.OPEN, errors.ofFence(what, error)) instanceof FencingException own
-                        && !errors.isLost(error)
-                        && (errors.isLockTimeout(own)
-                                || OF_GUARD.matcher(String.valueOf(dialect.state(error)))
-                                        .matches())
-                ? own
-                : error;
-    }
-
-    private FencingGuardException refusal(String reason, @Nullable Throwable cause) {
-        return new FencingGuardException(Kind.PERMANENT, what + ": " + reason, cause);
+        return PostgresDialect.confirmed(description, sent)
+                .onErrorMap(e -> dialect.errors.own(description, Stage.OPEN, dialect.errors.ofFence(description, e)));
     }
 
     /**
-     * Returns the calls that enter all resources, which the commit sends again. On R2DBC they have literals, because
-     * the driver would hold the application's statement back until the reply to a prepared call.
+     * Translates the errors of a check. Others stay the driver's, so that the application's framework translates them.
+     */
+    private Throwable translateCheckError(Throwable error) {
+        FenceErrors errors = dialect.errors;
+        Throwable translated = errors.ofUser(description, Stage.OPEN, errors.ofFence(description, error));
+        String state = String.valueOf(dialect.state(error));
+        boolean isFromCheck =
+                errors.isLockTimeout(translated) || GUARD_STATES.matcher(state).matches();
+        return translated instanceof FencingException && isFromCheck && !errors.isLost(error) ? translated : error;
+    }
+
+    private FencingGuardException failure(Kind kind, String reason, @Nullable Throwable cause) {
+        return new FencingGuardException(kind, description + ": " + reason, cause);
+    }
+
+    /**
+     * Returns the SQL that checks all leases, at the entry and again at the commit. On R2DBC it has literals, because
+     * r2dbc-postgresql 1.1.3 would hold the application's statement back until a prepared call has its reply.
      */
     private Sql entry() {
         Sql known = entry;
         if (known == null) {
-            known = dialect.calls().of(link, entering(new PostgresScript()));
+            known = appendChecks(new PostgresScript()).toSql(dialect.policy.preparesScripts(monitored));
             entry = known;
         }
         return known;
     }
 
+    /** Starts a script that advances and commits the {@code due} fences, which their leases have not advanced yet. */
     private PostgresScript advancing(SortedMap<String, FencingToken> due) {
         return fences.advancing(new PostgresScript(), due);
     }
 
-    /** The server keeps the plan of a prepared query, but not that of a CALL, which is cheaper in a plain text. */
-    private PostgresScript entering(PostgresScript script) {
-        String call = dialect.schema().entry(dialect.calls().preparesScripts(link));
+    /** Appends a check for each lease: a SELECT if it will be prepared, and otherwise a CALL, which needs no plan. */
+    private PostgresScript appendChecks(PostgresScript script) {
+        String call = dialect.schema.entry(dialect.policy.preparesScripts(monitored));
         leases.forEach(lease -> script.add(call, lease));
         return script;
     }

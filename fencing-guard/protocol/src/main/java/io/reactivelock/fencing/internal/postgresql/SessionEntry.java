@@ -8,21 +8,25 @@ import java.util.function.Function;
 import reactor.core.publisher.Mono;
 
 /**
- * The entry of a whole session, which outlasts commits. The session must leave before it is reused, because the next
- * holder would otherwise end it under a later borrower.
+ * Holds the guard's shared advisory locks at session level, so that they outlast commits. The next holder's advance
+ * waits for these locks, and then terminates the session. They must therefore be released before the connection returns
+ * to its pool.
+ *
+ * <p>{@link PostgresTransactionFence} uses this class for procedures and batches that commit by themselves, and before
+ * an initial LOCK TABLE. Calls may come from different threads, but never overlap.
  */
 final class SessionEntry {
     private static final String LEAVE = "SELECT fencing_guard_leave_session($1::pg_catalog.text)";
 
-    private final MonitoredSession<?> link;
+    private final MonitoredSession<?> monitored;
 
     /** The resource, the token and the holder of each lease. */
     private final List<List<Object>> leases;
 
     private volatile boolean mayBeHeld;
 
-    SessionEntry(MonitoredSession<?> link, List<List<Object>> leases) {
-        this.link = link;
+    SessionEntry(MonitoredSession<?> monitored, List<List<Object>> leases) {
+        this.monitored = monitored;
         this.leases = leases;
     }
 
@@ -31,18 +35,17 @@ final class SessionEntry {
     }
 
     /**
-     * Enters and commits. Emits false behind a pooler, which could give the session and its entry to another client.
-     * The server recognises a pooler by the process id in the client's greeting, which is then not its own.
+     * Checks the tokens, takes the locks and commits. Emits false and takes none behind a pooler, which could give the
+     * session to another client. The server detects that from the process id of the client's handshake.
      *
      * @param begun a script that leaves a transaction of the guard open
-     * @param call the statement of {@link InstalledSchema#sessionEntry}
      */
     Mono<Boolean> enter(PostgresScript begun, String call, Function<PostgresScript, Mono<Reply>> send) {
         // The flag comes first, because a script that fails halfway can have entered some of the resources.
         mayBeHeld = true;
         for (List<Object> lease : leases) {
             List<Object> values = new ArrayList<>(lease);
-            values.add((int) link.session().handshakeSessionId());
+            values.add((int) monitored.session().handshakeSessionId());
             begun.add(call, values);
         }
         return send.apply(begun.add("COMMIT"))
@@ -50,31 +53,34 @@ final class SessionEntry {
                         reply.rows().get(reply.rows().size() - 1).get(0)));
     }
 
-    /** Adds the calls that release the session's locks. It must still leave, because a rollback restores its note. */
-    PostgresScript unlocking(PostgresScript script) {
+    /**
+     * Appends the calls that release the locks. {@link #leave()} must still follow, because a rollback would restore
+     * the setting {@code fencing_guard.entered_session}.
+     */
+    PostgresScript appendUnlocks(PostgresScript script) {
         leases.forEach(lease -> script.add(LEAVE, lease.subList(0, 1)));
         return script;
     }
 
-    /**
-     * Leaves and commits. After an error, the entry may remain.
-     *
-     * @param begun a script that leaves a transaction of the guard open
-     */
+    /** Releases the locks in the transaction that the script has begun, and commits. They may remain after an error. */
     Mono<Void> leave(PostgresScript begun) {
-        return link.send(unlocking(begun).add("COMMIT").toSql(false))
+        return monitored
+                .send(appendUnlocks(begun).add("COMMIT").toSql(false))
                 .doOnNext(left -> mayBeHeld = false)
                 .then();
     }
 
-    /** Leaves if need be, or closes the connection. The application's statements have their outcome, and get no error. */
+    /**
+     * Releases the locks if they may be held. If that fails, the connection is discarded and no error is emitted,
+     * because the application's statements already have their outcome.
+     */
     Mono<Void> leave() {
         if (!mayBeHeld) {
             return Mono.empty();
         }
         mayBeHeld = false;
         return leave(new PostgresScript().add("BEGIN"))
-                .doOnError(e -> link.markUnusable())
+                .doOnError(e -> monitored.markUnusable())
                 .onErrorComplete();
     }
 }

@@ -30,15 +30,15 @@ class PostgresScriptTest {
 
     @Test
     void keepsOnlyTheCastsThatChangeTheTypeOfALiteral() {
-        assertThat(PostgresText.of(PostgresText.LEASE, List.of("item:1", 7L, "ab")))
+        assertThat(ParameterRewriter.inline(ParameterRewriter.LEASE, List.of("item:1", 7L, "ab")))
                 .isEqualTo("'item:1', 7::pg_catalog.int8, 'ab'");
-        assertThat(PostgresText.of(PostgresText.LEASE, List.of("item:1", 1L << 31, "ab")))
+        assertThat(ParameterRewriter.inline(ParameterRewriter.LEASE, List.of("item:1", 1L << 31, "ab")))
                 .isEqualTo("'item:1', 2147483648, 'ab'");
     }
 
     @Test
     void writesAStringThatCouldEndItsLiteralAsDigits() {
-        assertThat(PostgresText.of("$1", List.of("'$1\\é")))
+        assertThat(ParameterRewriter.inline("$1", List.of("'$1\\é")))
                 .isEqualTo("pg_catalog.convert_from(pg_catalog.decode('2724315cc3a9', 'hex'), 'UTF8')");
     }
 }

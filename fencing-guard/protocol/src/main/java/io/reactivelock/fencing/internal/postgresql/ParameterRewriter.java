@@ -8,19 +8,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The numbered parameters of the guard's own statements, in which a dollar sign has no other meaning. Literals replace
- * them where a driver cannot bind values without a further round trip.
+ * Rewrites the placeholders {@code $1}, {@code $2} and so on in the guard's own SQL, where a dollar sign has no other
+ * meaning. {@link PostgresScript} renumbers them, and {@link PostgresDialect#forDriver} replaces them with literals
+ * where binding would cost a round trip. Never use it on an application's SQL. Stateless.
  */
-final class PostgresText {
+final class ParameterRewriter {
     /** The parameters of a resource, a token and a holder. Without a cast, another user's overload could match. */
     static final String LEASE = "$1::pg_catalog.text, $2::pg_catalog.int8, $3::pg_catalog.text";
 
     private static final String CAST = "::pg_catalog.";
 
-    private PostgresText() {}
+    private ParameterRewriter() {}
 
-    /** Returns a text with literals for its parameters. */
-    static String of(String sql, List<? extends @Nullable Object> values) {
+    /** Returns the SQL with a literal in place of each placeholder. Values must be integers or strings. */
+    static String inline(String sql, List<? extends @Nullable Object> values) {
         StringBuilder text = new StringBuilder(sql.length() + 32);
         int copied = 0;
         for (int at = sql.indexOf('$'); at >= 0; at = sql.indexOf('$', copied)) {
@@ -37,7 +38,7 @@ final class PostgresText {
         return text.append(sql, copied, sql.length()).toString();
     }
 
-    /** Appends a statement to a text whose earlier statements have used some numbers. */
+    /** Appends a statement, and adds {@code used} to the number of each of its placeholders. */
     static void appendRenumbered(StringBuilder text, String sql, int used) {
         int copied = 0;
         for (int at = sql.indexOf('$'); at >= 0; at = sql.indexOf('$', copied)) {
@@ -57,8 +58,8 @@ final class PostgresText {
     }
 
     /**
-     * The server gives a number the smallest type that holds it, and prefers text to each other type for a string. So
-     * another user's overload of a routine never matches better than the guard's own.
+     * Returns the type that the server infers for a literal without a cast: {@code int4} if the number fits, otherwise
+     * {@code int8}, and {@code text} for a string. With the exact type, no other role's overload can match better.
      */
     private static String typeOfLiteral(Object value) {
         if (value instanceof Number number) {
@@ -67,7 +68,7 @@ final class PostgresText {
         return "text";
     }
 
-    /** A string that is not plain travels as hexadecimal digits, so that it can never end its literal. */
+    /** Appends a literal. A string with special characters is hex-encoded, so that it cannot inject SQL. */
     private static void appendLiteral(StringBuilder text, Object value) {
         if (value instanceof Number number) {
             text.append(number.longValue());

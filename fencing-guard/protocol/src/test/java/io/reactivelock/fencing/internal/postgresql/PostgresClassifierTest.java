@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class PostgresStatementsTest {
+class PostgresClassifierTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             SELECT count(*) FROM item WHERE sku IN (1, 2)        | READ
@@ -42,7 +42,7 @@ class PostgresStatementsTest {
             SET LOCAL search_path = tenant                       | SCHEMA
             """)
     void findsTheKindOfEachStatement(String sql, String kinds) {
-        assertThat(PostgresStatements.read(UserStatement.NONE, sql).kinds())
+        assertThat(PostgresClassifier.read(UserStatement.NONE, sql).kinds())
                 .containsExactlyInAnyOrderElementsOf(Stream.of(kinds.split(" ", -1))
                         .map(StatementKind::valueOf)
                         .toList());
@@ -52,14 +52,14 @@ class PostgresStatementsTest {
     void readsAHugeStatement() {
         String huge = "/* a */ ".repeat(200_000) + "SELECT " + "a".repeat(1_000_000);
 
-        assertThat(PostgresStatements.read(UserStatement.NONE, huge).weight()).isEqualTo(StatementKind.READ);
+        assertThat(PostgresClassifier.read(UserStatement.NONE, huge).weight()).isEqualTo(StatementKind.READ);
     }
 
     @Test
     void qualifiesTheGuardsNamesAndLeavesAUsersLiteral() {
         String sql = "UPDATE item SET note = 'FROM fencing_guard' WHERE (SELECT fencing_guard_x(1) FROM fencing_guard)";
 
-        assertThat(StatementText.qualified(sql, PostgresStatements.code(sql, false), "shop"))
+        assertThat(StatementText.qualified(sql, PostgresClassifier.code(sql, false), "shop"))
                 .isEqualTo("UPDATE item SET note = 'FROM fencing_guard'"
                         + " WHERE (SELECT shop.fencing_guard_x(1) FROM shop.fencing_guard)");
     }

@@ -9,10 +9,11 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The effects of an application's text on PostgreSQL, as far as that text shows them. An unknown statement counts as a
- * write, because a needless check only costs time, while a missing one would let a stale holder commit.
+ * Classifies the statements in an application's SQL string, such as reads, writes and commits. Fenced connections call
+ * it through {@link PostgresDialect#read} to decide where a check is needed. An unknown statement counts as a write,
+ * because a needless check only costs time, while a missing one would let a stale holder commit. Stateless.
  */
-final class PostgresStatements {
+final class PostgresClassifier {
 
     private static final int FLAGS = Pattern.CASE_INSENSITIVE | Pattern.DOTALL;
 
@@ -30,16 +31,18 @@ final class PostgresStatements {
     private static final Pattern CHAIN = Pattern.compile("\\band\\s++chain\\b", FLAGS);
     private static final Pattern ANALYZE = Pattern.compile("\\banaly[sz]e\\b", FLAGS);
 
-    /** The body of such a routine has semicolons outside any quotes, and its END commits nothing. */
+    /** Matches a routine with a BEGIN ATOMIC body, whose semicolons are unquoted and whose END is no commit. */
     private static final Pattern ATOMIC_BODY = Pattern.compile(
             "\\s++(?:or\\s++replace\\s++)?(?:function|procedure)\\s.*\\bbegin\\s++atomic\\s++(?!end\\b)", FLAGS);
 
-    private PostgresStatements() {}
+    private PostgresClassifier() {}
 
     /**
-     * Reads a text in both ways if it has a backslash before a quote. The session's {@code standard_conforming_strings}
-     * decides whether that quote ends a literal, and the client does not know it. The reading with more statements
-     * counts, so that none hides in a literal. With equally many, both count.
+     * Appends the kinds of the statements in {@code sql} to those of the {@code earlier} part of a batch.
+     *
+     * <p>Whether a backslash escapes a quote depends on {@code standard_conforming_strings}, which the client does not
+     * know, so such SQL is parsed both ways. The result with more statements wins, so that none can hide in a literal.
+     * With equally many, both count.
      */
     static UserStatement read(UserStatement earlier, String sql) {
         List<StatementKind> usual = kindsOf(code(sql, false));
@@ -102,7 +105,10 @@ final class PostgresStatements {
         };
     }
 
-    /** Blanks the comments and the quoted texts. An unfinished one lasts to the end, and the server rejects the text. */
+    /**
+     * Returns the SQL with comments, literals and quoted identifiers masked, at the same length. An unterminated one
+     * extends to the end; the server will reject that SQL anyway.
+     */
     static String code(String sql, boolean backslashesEscape) {
         StringBuilder code = new StringBuilder(sql.length());
         for (int at = 0; at < sql.length(); at = code.length()) {
