@@ -143,7 +143,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
     }
 
     @Override
-    public Optional<DriverSocket> wire() {
+    public Optional<DriverSocket> socket() {
         return JdbcSocket.of(driver);
     }
 

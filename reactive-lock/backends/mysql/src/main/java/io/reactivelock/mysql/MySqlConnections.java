@@ -6,11 +6,12 @@ import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.sql.internal.BackendConnections;
-import io.reactivelock.sql.internal.Claims;
+import io.reactivelock.sql.internal.HandOffClaimer;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.time.Duration;
 import java.util.List;
 import reactor.core.publisher.Mono;
@@ -35,7 +36,7 @@ final class MySqlConnections extends BackendConnections {
     /** A proxy that understands SQL ends the statement of a lost client by itself. */
     @Override
     protected Mono<Void> interrupt(Connection closed) {
-        return MySqlSessions.directAddress(PooledConnections.unwrap(closed), MySqlDrivers.handshakeSessionId(closed))
+        return MySqlSessions.directAddress(PooledConnections.unwrap(closed), R2dbcDrivers.handshakeSessionId(closed))
                 .map(address -> onNewConnection(MySqlCall.kill(address)))
                 .orElseGet(Mono::empty);
     }
@@ -46,8 +47,9 @@ final class MySqlConnections extends BackendConnections {
     }
 
     /** Sends an attempt, and emits its row. Only an attempt that joins the queue can have to confirm a hand-off. */
-    Mono<AttemptResult> attempt(Claims claims, Holder holder, MySqlCall<AttemptResult> call, boolean joinsQueue) {
-        return onlyRow(call, joinsQueue ? claims.enqueue(holder, call, () -> call) : onPool(call));
+    Mono<AttemptResult> attempt(
+            HandOffClaimer claimer, Holder holder, MySqlCall<AttemptResult> call, boolean joinsQueue) {
+        return onlyRow(call, joinsQueue ? claimer.enqueue(holder, call, () -> call) : onPool(call));
     }
 
     private static <T> Mono<T> onlyRow(MySqlCall<T> call, Mono<List<T>> reply) {

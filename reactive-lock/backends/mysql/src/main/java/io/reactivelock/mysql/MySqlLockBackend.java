@@ -15,7 +15,7 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
-import io.reactivelock.sql.internal.Claims;
+import io.reactivelock.sql.internal.HandOffClaimer;
 import io.reactivelock.sql.internal.RecentNames;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
@@ -61,7 +61,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     private final boolean polls;
     private final MySqlSchema schema;
     private final MySqlConnections connections;
-    private final Claims claims;
+    private final HandOffClaimer claimer;
     private final Doorbell doorbell;
     private final BatchRenewal renewal;
 
@@ -78,7 +78,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
         this.polls = polls;
         this.schema = new MySqlSchema(pool, times.replyTimeout());
         this.connections = new MySqlConnections(pool, direct, times.replyTimeout());
-        this.claims = new Claims(connections, times.claimTime());
+        this.claimer = new HandOffClaimer(connections, times.claimTime());
         this.doorbell = new Doorbell(direct, times, polls);
         this.renewal = new BatchRenewal(connections, doorbell, "reactive_lock", "held_until", "TRUE");
     }
@@ -92,7 +92,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
      * @return the backend
      */
     public static MySqlLockBackend create(ConnectionFactory pool) {
-        return create(pool, PooledConnections.beside(Objects.requireNonNull(pool, "pool")));
+        return create(pool, PooledConnections.unpooled(Objects.requireNonNull(pool, "pool")));
     }
 
     /**
@@ -232,7 +232,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
         MySqlCall<AttemptResult> call =
                 LockCalls.acquire(command, doorbell.heardIn(checkInterval), doorbell.client(), claimTime);
         return connections
-                .attempt(claims, command.holder(), call, !checkInterval.isZero())
+                .attempt(claimer, command.holder(), call, !checkInterval.isZero())
                 .doOnError(e -> contended.add(command.name())) // the next attempt may have to confirm a hand-off
                 .doOnNext(result -> {
                     if (!(result instanceof AttemptResult.Granted grant) || grant.contended()) {
@@ -278,7 +278,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Flux<WaitSignal> signals() {
-        return doorbell.signals().doOnNext(claims::heard);
+        return doorbell.signals().doOnNext(claimer::onSignal);
     }
 
     @Override
@@ -293,7 +293,7 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new MySqlPermits(this, connections, claims, doorbell, times));
+        return Optional.of(new MySqlPermits(this, connections, claimer, doorbell, times));
     }
 
     @Override

@@ -15,7 +15,7 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
-import io.reactivelock.sql.internal.Claims;
+import io.reactivelock.sql.internal.HandOffClaimer;
 import io.reactivelock.sql.internal.SqlPermits;
 import java.time.Duration;
 import java.util.List;
@@ -33,16 +33,20 @@ final class MySqlPermits extends SqlPermits {
             + " WHERE reactive_lock_permit.name = reactive_lock_limit.name) LIMIT 1 OFFSET ";
 
     private final MySqlConnections connections;
-    private final Claims claims;
+    private final HandOffClaimer claimer;
     private final Doorbell doorbell;
     private final BackendTimes times;
     private final BatchRenewal renewal;
 
     MySqlPermits(
-            LockBackend locks, MySqlConnections connections, Claims claims, Doorbell doorbell, BackendTimes times) {
+            LockBackend locks,
+            MySqlConnections connections,
+            HandOffClaimer claimer,
+            Doorbell doorbell,
+            BackendTimes times) {
         super(locks);
         this.connections = connections;
-        this.claims = claims;
+        this.claimer = claimer;
         this.doorbell = doorbell;
         this.times = times;
         this.renewal =
@@ -79,7 +83,7 @@ final class MySqlPermits extends SqlPermits {
                             command.permits().limit());
                     MySqlCall<AttemptResult> call = MySqlCall.rows(
                             command.name(), ACQUIRE, parameters, row -> LockCalls.attempt(row, command.leaseTime()));
-                    return connections.attempt(claims, command.holder(), call, !checkInterval.isZero());
+                    return connections.attempt(claimer, command.holder(), call, !checkInterval.isZero());
                 })
                 .doOnNext(reply -> doorbell.demand.attempted(command.holder(), reply));
     }
@@ -99,7 +103,7 @@ final class MySqlPermits extends SqlPermits {
 
     @Override
     public Flux<WaitSignal> signals() {
-        return doorbell.signals().doOnNext(claims::heard);
+        return doorbell.signals().doOnNext(claimer::onSignal);
     }
 
     @Override

@@ -14,7 +14,7 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
-import io.reactivelock.sql.internal.Claims;
+import io.reactivelock.sql.internal.HandOffClaimer;
 import io.reactivelock.sql.internal.RecentNames;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.time.Duration;
@@ -69,7 +69,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
     private final String channel;
     private final PostgresConnections connections;
     private final PostgresSignals signals;
-    private final Claims claims;
+    private final HandOffClaimer claimer;
     private final PostgresRenewal renewal;
 
     /** The names that this client has recently released without waiters. Such a lock probably has a free row. */
@@ -81,9 +81,9 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         this.times = times;
         this.channel = "reactive_lock_" + UUID.randomUUID().toString().replace("-", "");
         this.connections = new PostgresConnections(
-                pool, direct == null ? PooledConnections.beside(pool) : direct, times.replyTimeout());
+                pool, direct == null ? PooledConnections.unpooled(pool) : direct, times.replyTimeout());
         this.signals = new PostgresSignals(connections, channel, direct != null, times.claimTime(), KEEP_ALIVE);
-        this.claims = new Claims(connections, times.claimTime());
+        this.claimer = new HandOffClaimer(connections, times.claimTime());
         this.renewal = new PostgresRenewal(connections, "reactive_lock_renew", "reactive_lock");
     }
 
@@ -190,7 +190,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         Function<@Nullable Object, SqlCall<AttemptResult>> call =
                 fence -> LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime, fence);
         // The dedicated connection may see another table of fences than the pool, so it advances none.
-        return attempt(command, fence -> claims.enqueue(command.holder(), call.apply(fence), () -> call.apply(null)));
+        return attempt(command, fence -> claimer.enqueue(command.holder(), call.apply(fence), () -> call.apply(null)));
     }
 
     /** Sends the general statement, unless the lock is probably free and the cheapest statement takes it. */
@@ -253,7 +253,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Flux<WaitSignal> signals() {
-        return signals.signals().doOnNext(claims::heard);
+        return signals.signals().doOnNext(claimer::onSignal);
     }
 
     @Override
@@ -263,7 +263,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Optional<LockBackend> permits() {
-        return Optional.of(new PostgresPermits(this, connections, claims, channel, times));
+        return Optional.of(new PostgresPermits(this, connections, claimer, channel, times));
     }
 
     @Override

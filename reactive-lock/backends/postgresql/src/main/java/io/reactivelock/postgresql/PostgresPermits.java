@@ -8,7 +8,7 @@ import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendTimes;
-import io.reactivelock.sql.internal.Claims;
+import io.reactivelock.sql.internal.HandOffClaimer;
 import io.reactivelock.sql.internal.SqlPermits;
 import io.reactivelock.sql.internal.SqlValues;
 import java.time.Duration;
@@ -25,7 +25,7 @@ final class PostgresPermits extends SqlPermits {
 
     private final PostgresLockBackend locks;
     private final PostgresConnections connections;
-    private final Claims claims;
+    private final HandOffClaimer claimer;
     private final PostgresRenewal renewal;
     private final String channel;
     private final BackendTimes times;
@@ -33,13 +33,13 @@ final class PostgresPermits extends SqlPermits {
     PostgresPermits(
             PostgresLockBackend locks,
             PostgresConnections connections,
-            Claims claims,
+            HandOffClaimer claimer,
             String channel,
             BackendTimes times) {
         super(locks);
         this.locks = locks;
         this.connections = connections;
-        this.claims = claims;
+        this.claimer = claimer;
         this.renewal = new PostgresRenewal(connections, "reactive_lock_permit_renew_2", "reactive_lock_permit");
         this.channel = channel;
         this.times = times;
@@ -54,7 +54,7 @@ final class PostgresPermits extends SqlPermits {
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         return Mono.defer(() -> {
             SqlCall<AttemptResult> call = acquire(command, locks.heardIn(checkInterval));
-            return claims.enqueue(command.holder(), call, () -> call).map(rows -> rows.get(0));
+            return claimer.enqueue(command.holder(), call, () -> call).map(rows -> rows.get(0));
         });
     }
 

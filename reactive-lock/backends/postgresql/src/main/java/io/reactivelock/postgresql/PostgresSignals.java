@@ -7,6 +7,7 @@ import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.sql.internal.drivers.PostgresDrivers;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -74,7 +75,7 @@ final class PostgresSignals {
                 ? Mono.just(true)
                 : connections
                         .onDedicated(connection, LockCalls.processId())
-                        .map(ids -> ids.contains(PostgresDrivers.handshakeSessionId(connection)));
+                        .map(ids -> ids.contains(R2dbcDrivers.handshakeSessionId(connection)));
     }
 
     private Flux<WaitSignal> poll() {

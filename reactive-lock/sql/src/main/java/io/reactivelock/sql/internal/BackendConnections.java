@@ -46,7 +46,7 @@ public abstract class BackendConnections {
     protected BackendConnections(ConnectionFactory pool, ConnectionFactory direct, Duration replyTimeout) {
         this.timeouts = new ReplyTimeouts(replyTimeout);
         this.pooled = new R2dbcConnectionTemplate(pool, timeouts, timeouts);
-        this.unpooled = new R2dbcConnectionTemplate(PooledConnections.beside(direct), interruptTimeouts, timeouts);
+        this.unpooled = new R2dbcConnectionTemplate(PooledConnections.unpooled(direct), interruptTimeouts, timeouts);
         this.dedicated = new DedicatedConnection(direct, timeouts, this::isUnusable, this::queueInterrupt);
     }
 

@@ -3,8 +3,8 @@ package io.reactivelock.sql.internal;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * A lossy set of recently used lock names. The PostgreSQL and MySQL backends use it to guess the state of a lock's row,
- * and so to try the cheapest statement first. Thread-safe.
+ * A lossy set of lock names, such as those recently released or contended. The PostgreSQL and MySQL backends use it to
+ * guess the state of a lock's row, and so to try the cheapest statement first. Thread-safe.
  *
  * <p>The server checks every grant, so a wrong guess only costs time. The set therefore keeps only hash codes, in 64
  * KB, and a new name replaces an older name in the same slot.

@@ -8,7 +8,7 @@ import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.Database;
-import io.reactivelock.sql.internal.drivers.PostgresDrivers;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.lang.reflect.Proxy;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
@@ -39,6 +39,6 @@ class R2dbcSessionTest {
         Connection hidden = (Connection) Proxy.newProxyInstance(
                 Connection.class.getClassLoader(), new Class<?>[] {Connection.class}, (self, method, values) -> null);
 
-        assertThat(PostgresDrivers.handshakeSessionId(hidden)).isEqualTo(-1);
+        assertThat(R2dbcDrivers.handshakeSessionId(hidden)).isEqualTo(-1);
     }
 }

@@ -15,7 +15,7 @@ public interface BridgedConnection extends Connection {
     long handshakeSessionId();
 
     /** Returns the socket, if the driver exposes it. */
-    Optional<DriverSocket> wire();
+    Optional<DriverSocket> socket();
 
     /** Makes {@link #close()} evict the connection. Otherwise it returns to its pool with its original settings. */
     void markUnusable();

@@ -33,7 +33,7 @@ public final class JdbcDrivers {
     private JdbcDrivers() {}
 
     /** Returns the connection types of the installed drivers, as candidates for {@code unwrap} on a pool's proxy. */
-    public static List<Class<?>> typesBelow(Connection handle) {
+    public static List<Class<?>> connectionTypes(Connection handle) {
         return CONNECTION_TYPES.get(handle.getClass());
     }
 
@@ -93,7 +93,7 @@ public final class JdbcDrivers {
      * Closes a connection permanently. With a multi-host URL, MySQL Connector/J 9.7 reconnects unless {@code close()}
      * goes through its failover proxy, which a pool may have unwrapped.
      */
-    public static void closeForGood(Connection connection) throws SQLException {
+    public static void closePermanently(Connection connection) throws SQLException {
         Optional<InvocationHandler> failoverProxy =
                 DriverParts.FINAL_CLOSE.reach(connection, () -> of(connection).failoverProxy(connection));
         if (failoverProxy.isEmpty()) {

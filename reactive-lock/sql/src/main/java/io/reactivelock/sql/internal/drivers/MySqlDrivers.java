@@ -81,22 +81,6 @@ public final class MySqlDrivers {
                 || (error instanceof IllegalStateException && "Request queue was disposed".equals(error.getMessage()));
     }
 
-    /** Returns the session id from the server's handshake, or -1. A proxy such as ProxySQL sends its own id. */
-    public static long handshakeSessionId(Connection connection) {
-        Connection unwrapped = PooledConnections.unwrap(connection);
-        if (unwrapped instanceof BridgedConnection bridged) {
-            return bridged.handshakeSessionId();
-        }
-        return DriverParts.SESSION_ID
-                .reach(
-                        unwrapped,
-                        () -> R2dbcMySqlInternals.DRIVER.owns(unwrapped)
-                                ? R2dbcMySqlInternals.handshakeSessionId(unwrapped)
-                                : R2dbcMariaDbInternals.handshakeSessionId(unwrapped))
-                .map(id -> Integer.toUnsignedLong(id.intValue()))
-                .orElse(-1L);
-    }
-
     /**
      * Returns whether the driver sends each statement of a {@code Batch} only after the previous reply. r2dbc-mariadb
      * does so unless {@code allowMultiQueries} is on. Returns false if a wrapper hides the driver: the guard then keeps

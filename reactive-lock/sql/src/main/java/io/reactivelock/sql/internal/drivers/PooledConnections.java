@@ -40,7 +40,7 @@ public final class PooledConnections {
      * Returns a factory that opens connections outside the pool. It unwraps the pool again for each connection, because
      * a proxy may replace the pool to change the password, as Spring Cloud's refresh scope does.
      */
-    public static ConnectionFactory beside(ConnectionFactory pool) {
+    public static ConnectionFactory unpooled(ConnectionFactory pool) {
         return new UnpooledFactory(pool);
     }
 
@@ -60,7 +60,7 @@ public final class PooledConnections {
     public static Optional<DriverSocket> socket(Connection connection) {
         Connection physical = unwrap(connection);
         if (physical instanceof BridgedConnection bridged) {
-            return bridged.wire();
+            return bridged.socket();
         }
         return DriverParts.SOCKET.reach(
                 physical, () -> NettySocket.ofReactor(R2dbcDrivers.of(physical).transport(physical)));

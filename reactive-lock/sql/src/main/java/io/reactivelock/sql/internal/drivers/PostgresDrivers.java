@@ -37,18 +37,6 @@ public final class PostgresDrivers {
                 : Mono.fromRunnable(() -> DriverParts.INTERRUPT.warnOnce(unwrapped));
     }
 
-    /** Returns the backend process id from the handshake, or -1. A pooler such as PgBouncer sends its own id. */
-    public static long handshakeSessionId(Connection connection) {
-        Connection unwrapped = PooledConnections.unwrap(connection);
-        if (unwrapped instanceof BridgedConnection bridged) {
-            return bridged.handshakeSessionId();
-        }
-        return DriverParts.SESSION_ID
-                .reach(unwrapped, () -> R2dbcPostgresInternals.handshakeSessionId(unwrapped))
-                .map(Number::longValue)
-                .orElse(-1L);
-    }
-
     /** Returns the payloads of the notifications on a channel, unless a wrapper hides the driver. */
     public static Optional<Flux<String>> notifications(Connection connection, String channel) {
         Connection unwrapped = PooledConnections.unwrap(connection);

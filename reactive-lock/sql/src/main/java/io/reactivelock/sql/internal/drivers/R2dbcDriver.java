@@ -19,6 +19,11 @@ interface R2dbcDriver {
     @Nullable
     Object transport(Connection connection) throws ReflectiveOperationException;
 
+    /** Returns the session id from the server's handshake, or null if it is unknown. */
+    default @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        return null;
+    }
+
     /** Returns whether the driver never replaces the session behind this connection. */
     default boolean keepsSession(Connection connection) throws ReflectiveOperationException {
         return true;

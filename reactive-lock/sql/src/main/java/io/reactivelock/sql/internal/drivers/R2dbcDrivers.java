@@ -49,6 +49,21 @@ public final class R2dbcDrivers {
                 .orElse(false);
     }
 
+    /**
+     * Returns PostgreSQL's process id or MySQL's connection id from the handshake, or -1 if it is unknown. A proxy such
+     * as PgBouncer or ProxySQL sends its own id, so a comparison with the server's id reveals the proxy.
+     */
+    public static long handshakeSessionId(Connection connection) {
+        Connection unwrapped = PooledConnections.unwrap(connection);
+        if (unwrapped instanceof BridgedConnection bridged) {
+            return bridged.handshakeSessionId();
+        }
+        return DriverParts.SESSION_ID
+                .reach(unwrapped, () -> of(unwrapped).handshakeSessionId(unwrapped))
+                .map(Number::longValue)
+                .orElse(-1L);
+    }
+
     /** Returns the connection's driver. For an unknown one it throws, so that {@code HiddenPart.reach} warns. */
     static R2dbcDriver of(Connection unwrapped) throws ClassNotFoundException {
         for (R2dbcDriver driver : ALL) {

@@ -61,8 +61,10 @@ final class R2dbcMariaDbInternals implements R2dbcDriver {
         return client != null && MULTI_HOST_CLIENT.isInstance(client);
     }
 
-    static @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
-        return (Number) THREAD_ID.of(connection);
+    @Override
+    public @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        Number id = (Number) THREAD_ID.of(connection);
+        return id == null ? null : Integer.toUnsignedLong(id.intValue());
     }
 
     /** Returns whether the driver sends the statements of a {@code Batch} one by one, instead of as one SQL string. */

@@ -44,8 +44,10 @@ final class R2dbcMySqlInternals implements R2dbcDriver {
         return TRANSPORT.of(CLIENT.of(connection));
     }
 
-    static @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
-        return (Number) ID.of(CONTEXT.of(CLIENT.of(connection)));
+    @Override
+    public @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+        Number id = (Number) ID.of(CONTEXT.of(CLIENT.of(connection)));
+        return id == null ? null : Integer.toUnsignedLong(id.intValue());
     }
 
     /** Returns a {@code Mono} that closes the connection without waiting for the running statement. */

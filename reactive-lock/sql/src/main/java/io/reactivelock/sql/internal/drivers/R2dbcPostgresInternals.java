@@ -33,7 +33,8 @@ final class R2dbcPostgresInternals implements R2dbcDriver {
         return TRANSPORT.of(CLIENT.of(connection));
     }
 
-    static @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
+    @Override
+    public @Nullable Number handshakeSessionId(Connection connection) throws ReflectiveOperationException {
         Optional<?> id = (Optional<?>) PROCESS_ID.of(CLIENT.of(connection));
         return id == null ? null : (Number) id.orElse(null);
     }

@@ -96,6 +96,6 @@ final class AgroalKind implements PoolKind {
     /** Returns whether {@code raw} wraps the physical connection, as it does with XA and tracing drivers. */
     private static boolean wraps(Connection raw, Connection physical) {
         return !raw.getClass().isInstance(physical)
-                && JdbcConnections.unwrap(raw, JdbcDrivers.typesBelow(raw)).orElse(null) == physical;
+                && JdbcConnections.unwrap(raw, JdbcDrivers.connectionTypes(raw)).orElse(null) == physical;
     }
 }

@@ -53,7 +53,7 @@ public final class JdbcConnections {
      * first, because some pools return their own handle for {@code unwrap(Connection.class)}.
      */
     public static Connection unwrapPhysical(Connection handle) throws SQLException {
-        Optional<Object> known = unwrap(handle, JdbcDrivers.typesBelow(handle));
+        Optional<Object> known = unwrap(handle, JdbcDrivers.connectionTypes(handle));
         return known.isPresent() ? (Connection) known.get() : handle.unwrap(Connection.class);
     }
 
@@ -105,7 +105,7 @@ public final class JdbcConnections {
         JdbcDrivers.reportAsBroken(physical);
         // Agroal 2.8 never takes an aborted handle back, so abort the handle only if the pool is unknown.
         quietly(() -> (known.isPresent() ? physical : handle).abort(Runnable::run));
-        quietly(() -> JdbcDrivers.closeForGood(physical));
+        quietly(() -> JdbcDrivers.closePermanently(physical));
         return known.isPresent() ? known.get().finish() : finishUnknown(handle, physical);
     }
 

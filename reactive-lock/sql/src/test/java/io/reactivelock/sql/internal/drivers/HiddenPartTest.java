@@ -65,15 +65,14 @@ class HiddenPartTest {
                 () -> PostgresDrivers.cancelRequest(connection()).block(PATIENCE));
         assertWarnsOnce(
                 "hides the id of its session",
-                () -> assertThat(MySqlDrivers.handshakeSessionId(connection())).isNegative());
+                () -> assertThat(R2dbcDrivers.handshakeSessionId(connection())).isNegative());
     }
 
     @Test
     void warnsOfAHiddenProcessIdAndOfHiddenReconnects() {
         assertWarnsOnce(
                 "hides the id of its session",
-                () -> assertThat(PostgresDrivers.handshakeSessionId(connection()))
-                        .isNegative());
+                () -> assertThat(R2dbcDrivers.handshakeSessionId(connection())).isNegative());
         assertWarnsOnce(
                 "hides whether it reconnects",
                 () -> assertThat(R2dbcDrivers.keepsSession(connection())).isFalse());

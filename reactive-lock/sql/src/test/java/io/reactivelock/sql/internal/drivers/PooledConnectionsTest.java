@@ -48,7 +48,7 @@ class PooledConnectionsTest {
     @Test
     void logsInBesideThePoolThatAProxyHasNow() {
         Scope scope = new Scope(new AtomicReference<>(new Driver("old")));
-        Mono<Connection> login = Mono.from(PooledConnections.beside(scope).create());
+        Mono<Connection> login = Mono.from(PooledConnections.unpooled(scope).create());
 
         assertThatThrownBy(() -> login.block(PATIENCE)).hasMessage("old");
         scope.present().set(new Driver("new"));

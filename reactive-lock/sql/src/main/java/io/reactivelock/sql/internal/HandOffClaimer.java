@@ -25,7 +25,7 @@ import reactor.core.scheduler.Schedulers;
  * such an attempt therefore also queues for the dedicated connection. Only the connection that is available first sends
  * the attempt, because a late duplicate could acquire the lock again after its release.
  */
-public final class Claims {
+public final class HandOffClaimer {
     private static final int CLAIM_TIME_DIVISOR = 8;
 
     /**
@@ -40,7 +40,7 @@ public final class Claims {
     private final Map<Holder, Attempt> pending = new HashMap<>();
     private final Set<Holder> unclaimed = new LinkedHashSet<>();
 
-    public Claims(BackendConnections connections, Duration claimTime) {
+    public HandOffClaimer(BackendConnections connections, Duration claimTime) {
         this.connections = connections;
         this.fallbackDelay = new ReplyTimeouts(claimTime.dividedBy(CLAIM_TIME_DIVISOR))
                 .limitOnly(Mono.<Void>never())
@@ -51,7 +51,7 @@ public final class Claims {
      * Records a hand-off. Call it for each notification before the lock client sees it. A hand-off without a server
      * time is ignored, because it only tells the waiter to queue again.
      */
-    public void heard(WaitSignal signal) {
+    public void onSignal(WaitSignal signal) {
         if (signal instanceof WaitSignal.HandOff handOff
                 && !handOff.serverTime().isZero()) {
             recordHandOff(handOff.holder()).tryEmitEmpty();
