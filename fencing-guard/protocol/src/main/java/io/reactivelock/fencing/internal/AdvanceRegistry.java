@@ -37,7 +37,7 @@ public final class AdvanceRegistry<G> {
     private record Fenced(AdvanceRegistry<?> database, Object guard, FencingGuardOptions options) {}
 
     /** One table of fences. The name tells the targets and schemas behind one pool apart. */
-    private record Place(AdvanceRegistry<?> database, String name) {}
+    private record FenceTable(AdvanceRegistry<?> database, String name) {}
 
     AdvanceRegistry() {}
 
@@ -79,12 +79,12 @@ public final class AdvanceRegistry<G> {
     }
 
     /** Notes a committed advance in one place of this database. */
-    public void noteAdvanced(FencingToken token, String place) {
-        KnownTokens.addFact(token, new Place(this, place));
+    public void noteAdvanced(FencingToken token, String location) {
+        KnownTokens.addFact(token, new FenceTable(this, location));
     }
 
-    public boolean hasAdvanced(FencingToken token, String place) {
-        return KnownTokens.factsOf(token).contains(new Place(this, place));
+    public boolean hasAdvanced(FencingToken token, String location) {
+        return KnownTokens.factsOf(token).contains(new FenceTable(this, location));
     }
 
     /** Lets {@link #noteGrant} ask about a pool. */
@@ -108,7 +108,7 @@ public final class AdvanceRegistry<G> {
     /** Tells whether a token has advanced through any pool, which may lead to the same database as another one. */
     public static boolean hasAdvancedAnywhere(FencingToken token) {
         for (Object fact : KnownTokens.factsOf(token)) {
-            if (fact instanceof Place || fact.equals(WITH_GRANT)) {
+            if (fact instanceof FenceTable || fact.equals(WITH_GRANT)) {
                 return true;
             }
         }

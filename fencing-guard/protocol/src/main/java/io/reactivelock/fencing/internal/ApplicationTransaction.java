@@ -1,7 +1,5 @@
 package io.reactivelock.fencing.internal;
 
-import static io.reactivelock.fencing.FencingGuardException.excerpt;
-
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
@@ -11,17 +9,15 @@ import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Loggers;
@@ -52,11 +48,7 @@ import reactor.util.context.ContextView;
  */
 public final class ApplicationTransaction<C> {
 
-    /**
-     * The silence after which a commit first tests its session. A client may notice the end of its session only when it
-     * sends, and if that request were the commit, its outcome would be unknown. (W4)
-     */
-    private static final long TRUSTED_MILLIS = 500;
+    private static final long MAX_IDLE_MILLIS = 500;
 
     /** The remedy for a statement that comes after the end of its lease. */
     public static final String BOOKKEEPING = "to record a failure or a cancellation, write inside HeldLock.unfenced on"
@@ -70,44 +62,36 @@ public final class ApplicationTransaction<C> {
         ENDED
     }
 
-    private final FencedLeases.Chain<C> chain;
-    private final CallRunner<C> runner;
-    private final SessionState notes;
-    private final MonitoredSession<C> monitored;
+    final FencedLeases.Chain<C> chain;
+    final CallRunner<C> runner;
+    final SessionState sessionState;
+    final MonitoredSession<C> monitored;
     private final TransactionFence fence;
-    private final String description;
+    final String description;
     private final TransactionTurns turns = new TransactionTurns();
-    private @Nullable Mono<StaleTokenException> successor;
+    private @Nullable FailureAnalyzer analyzer;
     private volatile RequestBarrier barrier;
     private volatile long lastUse = now();
     private volatile State state = State.ACTIVE;
     private volatile @Nullable Throwable rollbackCause;
 
     /** The Context of the guard's steps. The first step builds it for all, because each change copies a Context. */
-    private volatile @Nullable Context ownContext;
+    private volatile @Nullable Context guardContext;
 
-    ApplicationTransaction(FencedLeases.Chain<C> chain, C connection, SessionState notes) {
-        this(
-                chain,
-                notes,
-                "transaction under lock '" + excerpt(chain.tokens().firstKey()) + "'",
-                chain.guard().runner().ofApplication(connection, notes));
-    }
-
-    private ApplicationTransaction(
-            FencedLeases.Chain<C> chain, SessionState notes, String description, MonitoredSession<C> monitored) {
+    ApplicationTransaction(
+            FencedLeases.Chain<C> chain, SessionState sessionState, String description, MonitoredSession<C> monitored) {
         this.chain = chain;
-        this.runner = chain.guard().runner();
-        this.notes = notes;
+        this.runner = chain.guard().runner;
+        this.sessionState = sessionState;
         this.description = description;
         this.monitored = monitored;
         this.barrier = newBarrier(UserStatement.NONE);
-        this.fence = chain.guard().fences().transactionFence(monitored, description, chain.tokens(), notes);
+        this.fence = chain.guard().fences.transactionFence(monitored, description, chain.tokens(), sessionState);
     }
 
     /** Returns the next transaction on the same connection, which must be usable. */
     public ApplicationTransaction<C> next() {
-        return new ApplicationTransaction<>(chain, notes, description, monitored);
+        return new ApplicationTransaction<>(chain, sessionState, description, monitored);
     }
 
     /** Returns monotonic milliseconds. Reactor reads the wall clock for every unit except nanoseconds. */
@@ -122,7 +106,7 @@ public final class ApplicationTransaction<C> {
 
     /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
     public RequestBarrier newBarrier(UserStatement statement) {
-        RequestBarrier created = new RequestBarrier(description, monitored.session(), monitored.pendingCalls(), false);
+        RequestBarrier created = new RequestBarrier(description, monitored.session(), monitored.pendingCalls, false);
         created.cancelledIf(chain::isCancelled);
         created.explainWith(error -> explain(statement, error));
         return created;
@@ -166,7 +150,7 @@ public final class ApplicationTransaction<C> {
     }
 
     public boolean isUnusable() {
-        return monitored.isUnusable() || monitored.pendingCalls().isGivenUp();
+        return monitored.isUnusable();
     }
 
     /** Notes that the session could not be restored, so that the guard sends nothing more. */
@@ -174,82 +158,40 @@ public final class ApplicationTransaction<C> {
         monitored.markUnusable();
     }
 
-    /**
-     * Finds the guard's schema unless it is known. Call it before the connection's first statement under a lease. A
-     * session that may be in another schema by then, or whose transaction has failed, uses that of the pool.
-     */
     public Mono<Void> locateSchema() {
-        GuardSchemas schemas = runner.fenced().schemas();
-        String known = notes.schema() != null ? notes.schema() : schemas.of(monitored.session());
-        if (known != null) {
-            found(known);
-            // The guards of one pool share their schemas, so another one may have asked this session.
-            Mono<Void> question = runner.dialect().learnVersion(monitored);
-            return OptionalSteps.isNothing(question)
-                    ? question
-                    : own(question.onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e)));
-        }
-        Mono<String> ofSession = runner.dialect()
-                .locate(monitored)
-                .onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e));
-        Mono<String> ofPool = Mono.justOrEmpty(schemas.ofPool()).switchIfEmpty(runner.locate(description));
-        return own((notes.mayHaveLeftSchema()
-                        ? ofPool.switchIfEmpty(ofSession)
-                        : ofSession.switchIfEmpty(Mono.justOrEmpty(schemas.ofPool())))
-                .doOnNext(schema -> {
-                    schemas.record(monitored.session(), schema);
-                    found(schema);
-                })
-                // A failed transaction answers no question, and must still be able to roll back or to recover.
-                .onErrorResume(
-                        error -> FailureReason.TRANSACTION_ABORTED.isOf(error) && !schemas.isAmbiguous(),
-                        aborted -> ofPool.doOnNext(this::found).switchIfEmpty(Mono.error(aborted)))
-                .then());
+        Mono<Void> lookup = runner.fenced.schemas.locate(runner, monitored, sessionState, description);
+        return OptionalSteps.isNothing(lookup) ? lookup : guardStep(lookup);
     }
 
-    private void found(String schema) {
-        notes.foundSchema(schema);
-        monitored.qualifyWith(schema);
-    }
-
-    /**
-     * Emits the tokens that the fences of this database lack. A lease that has advanced through another pool may have
-     * reached the same database, and only the fence can tell. The session must be in auto-commit.
-     */
     public Mono<SortedMap<String, FencingToken>> missingTokens(SortedMap<String, FencingToken> tokens) {
-        SortedMap<String, FencingToken> lacking = new TreeMap<>();
-        return own(Flux.fromIterable(tokens.entrySet())
-                        .concatMap(one -> monitored
-                                .row(fence.highestToken(one.getKey()))
-                                .filter(reply -> !Successors.isOwn(one.getValue(), reply.text()))
-                                .doOnNext(other -> lacking.put(one.getKey(), one.getValue())))
-                        .onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e))
-                        .then())
-                .thenReturn(lacking);
+        return guardStep(new FenceReader(monitored, fence::highestToken)
+                .missing(tokens)
+                .onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e)));
     }
 
     /** Returns a name for the fences that this session uses, if the sessions of its pool use different ones. */
     public String schemaKey() {
-        return runner.fenced().schemas().isAmbiguous() ? String.valueOf(notes.schema()) : "";
+        return runner.fenced.schemas.isAmbiguous() ? String.valueOf(sessionState.schema()) : "";
     }
 
     /** Advances fences on this connection, for an application that must not borrow a second one. */
     public Mono<Void> advance(SortedMap<String, FencingToken> due) {
-        return own(reported(due, fence.advance(due)));
+        return advanceStep(due, fence.advance(due));
     }
 
     /** Advances like {@link #advance}, and enters the transaction of the driver's next statement. */
     public Mono<Void> open(SortedMap<String, FencingToken> due) {
-        return own(reported(due, fence.open(due)));
+        return advanceStep(due, fence.open(due));
     }
 
     /** Runs the application's begin. A refusal surfaces at the first statement, where frameworks do not wrap it. */
-    public Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning) {
-        if (beginning.setsIsolation()) {
-            notes.choseLevel(beginning.isolation() == Isolation.REPEATABLE_READ);
+    public Mono<Void> begin(Mono<Void> driverCall, BeginOptions options) {
+        if (options.setsIsolation()) {
+            sessionState.choseLevel(options.isolation() == Isolation.REPEATABLE_READ);
         }
-        return own(Mono.defer(() -> fence.begin(monitored.pendingCalls().during(ofDriver), beginning)))
-                .onErrorResume(FencingException.class, refusal -> Mono.fromRunnable(() -> markRollbackOnly(refusal)))
+        return guardStep(Mono.defer(() -> fence.begin(monitored.pendingCalls.during(driverCall), options)))
+                .onErrorResume(
+                        FencingException.class, rejection -> Mono.fromRunnable(() -> markRollbackOnly(rejection)))
                 .doOnSuccess(begun -> lastUse = now());
     }
 
@@ -269,13 +211,13 @@ public final class ApplicationTransaction<C> {
                         description);
     }
 
-    private Mono<Void> reported(Map<String, FencingToken> due, Mono<Void> advance) {
+    private Mono<Void> advanceStep(SortedMap<String, FencingToken> due, Mono<Void> advance) {
         Mono<Void> reported = advance;
-        for (Map.Entry<String, FencingToken> one : due.entrySet()) {
-            reported = chain.guard().advanced(reported, one.getKey(), one.getValue());
-            reported = chain.guard().unblocking(reported, one.getKey(), one.getValue());
+        for (Map.Entry<String, FencingToken> entry : due.entrySet()) {
+            reported = chain.guard().observeAdvance(reported, entry.getKey(), entry.getValue());
+            reported = chain.guard().terminateStuckHolderOnTimeout(reported, entry.getKey(), entry.getValue());
         }
-        return reported;
+        return guardStep(reported);
     }
 
     /**
@@ -302,18 +244,19 @@ public final class ApplicationTransaction<C> {
         if (isAutoCommitStatement && !needsStepAfter(statement, true)) {
             return Mono.empty();
         }
-        List<TurnState> ofSender = chain.turnsIn(sender);
-        List<TurnState> owning = owner == null ? chain.turnsIn(chain.context()) : ofSender;
+        List<TurnState> senderTurns = chain.turnsIn(sender);
+        List<TurnState> ownerTurns = owner == null ? chain.turnsIn(chain.context()) : senderTurns;
         try {
-            turns.admit(ofSender, owning, statement, isAutoCommitStatement, owner, this);
-        } catch (StaleTokenException late) {
-            return chain.guard().observed(Mono.error(late));
+            turns.admit(senderTurns, ownerTurns, statement, isAutoCommitStatement, owner, this);
+        } catch (StaleTokenException stale) {
+            return chain.guard().observed(Mono.error(stale));
         }
-        return !isAutoCommitStatement && turns.mayBeBehind(ofSender, statement) && rollbackCause == null
-                ? dooming(turns.requireLatest(
-                                description, runner.dialect().keepsSnapshot(monitored, notes.chosenLevel())))
-                        .then(failIfRollbackOnly())
-                : Mono.empty();
+        if (isAutoCommitStatement || !turns.mayBeBehind(senderTurns, statement) || rollbackCause != null) {
+            return Mono.empty();
+        }
+        Mono<Boolean> keepsSnapshot = runner.dialect().keepsSnapshot(monitored, sessionState.chosenLevel());
+        return markRollbackOnlyOnError(turns.requireLatest(description, keepsSnapshot))
+                .then(failIfRollbackOnly());
     }
 
     /** Notes that the transaction may have a snapshot from some moment on. */
@@ -323,7 +266,7 @@ public final class ApplicationTransaction<C> {
 
     private void noteSnapshot(UserStatement statement) {
         if (runner.dialect().mayTakeSnapshot(statement)) {
-            turns.noteSnapshot();
+            turns.noteSnapshot(KnownTurns.moment());
         }
     }
 
@@ -334,7 +277,7 @@ public final class ApplicationTransaction<C> {
     }
 
     private Throwable noteIfUnknown(Throwable error) {
-        if (error != rollbackCause && isMaybeCommitted(error)) {
+        if (error != rollbackCause && analyzer().mayHaveCommitted(error)) {
             turns.noteUnknown(error);
         }
         return error;
@@ -353,15 +296,12 @@ public final class ApplicationTransaction<C> {
         if (statement.opens()) {
             noteSnapshot(statement);
         }
-        Mono<Void> step;
         if (statement.isPlain()) {
-            step = fence.advance(due);
-        } else if (isMaintenance(statement)) {
-            step = fence.beforeMaintenance(due);
-        } else {
-            step = fence.beforeAutoCommitStatement(statement, due, stopAutoCommit);
+            return advance(due);
         }
-        return own(reported(due, step));
+        return isMaintenance(statement)
+                ? advanceStep(due, fence.beforeMaintenance(due))
+                : advanceStep(due, fence.beforeAutoCommitStatement(statement, due, stopAutoCommit));
     }
 
     /** No transaction can contain such a statement. It changes no row, so a check that ends before it suffices. */
@@ -392,16 +332,17 @@ public final class ApplicationTransaction<C> {
             moveTo(State.MAY_HAVE_WRITTEN);
         }
         noteSnapshot(statement);
-        Mono<Void> step = OptionalSteps.then(doom(), () -> fence.before(statement, isReadOnly, this::dooming));
-        return OptionalSteps.then(step, this::doom);
+        Mono<Void> step = OptionalSteps.then(
+                failNowIfRollbackOnly(), () -> fence.before(statement, isReadOnly, this::markRollbackOnlyOnError));
+        return OptionalSteps.then(step, this::failNowIfRollbackOnly);
     }
 
     /** Completes unless a step of the guard has failed, which may have happened beside the last statement. */
     public Mono<Void> failIfRollbackOnly() {
-        return Mono.defer(this::doom);
+        return Mono.defer(this::failNowIfRollbackOnly);
     }
 
-    private Mono<Void> doom() {
+    private Mono<Void> failNowIfRollbackOnly() {
         Throwable failure = rollbackCause;
         return failure == null ? Mono.empty() : Mono.error(failure);
     }
@@ -410,11 +351,12 @@ public final class ApplicationTransaction<C> {
      * Lets the failure of a step doom the transaction. The application's statement need not wait for the step, so the
      * gate keeps its error for later calls. The step also counts as a request there, so that a commit waits for it.
      */
-    private Mono<Void> dooming(Mono<Void> step) {
+    private Mono<Void> markRollbackOnlyOnError(Mono<Void> step) {
+        Mono<Void> explained =
+                step.onErrorResume(e -> analyzer().staleIfTerminated(e).flatMap(Mono::error));
         return Mono.using(
                         () -> barrier.admit(null),
-                        request -> own(step.onErrorResume(e -> ofSuccessor(e).flatMap(Mono::error)))
-                                .doOnError(this::markRollbackOnly),
+                        request -> guardStep(explained).doOnError(this::markRollbackOnly),
                         RequestBarrier.Request::end)
                 .onErrorComplete();
     }
@@ -431,7 +373,7 @@ public final class ApplicationTransaction<C> {
                     Throwable reported = noteIfUnknown(translateCommitError(e));
                     return rollBack(Mono.empty()).onErrorComplete().then(Mono.error(reported));
                 })
-                .flatMap(sequel -> switch (sequel) {
+                .flatMap(action -> switch (action) {
                     case STAY -> {
                         if (statement.ends() && !hasFailed && !statement.needsEntry(false)) {
                             turns.restart(); // the text has begun the next transaction
@@ -455,28 +397,22 @@ public final class ApplicationTransaction<C> {
 
     /** Checks the leases inside a transaction that something else commits next. */
     public Mono<Void> check() {
-        return own(Mono.defer(() -> OptionalSteps.then(runner.dialect().learnVersion(monitored), fence::check)));
+        return guardStep(Mono.defer(() -> OptionalSteps.then(runner.dialect().learnVersion(monitored), fence::check)));
     }
 
-    /** Revokes the gate, waits for the running requests, checks and commits. A failure rolls back. */
-    public Mono<Void> commit(Mono<Void> ofDriver, Mono<Void> rollbackOfDriver) {
-        return own(Mono.defer(() -> {
-                    Mono<Void> healthy = OptionalSteps.then(barrier.closeNow(), this::doom);
-                    Mono<Void> connected = OptionalSteps.then(healthy, this::requireSession);
-                    return OptionalSteps.then(connected, () -> sendCommit(ofDriver));
-                })
-                .onErrorResume(error -> rollBack(rollbackOfDriver)
-                        .then(Mono.defer(() -> isExplained(error) ? Mono.empty() : compare(monitored)))
-                        // Above READ COMMITTED, a changed fence first shows as a conflict, which invites a useless
-                        // retry. A stale token replaces that error, unless the commit may have happened.
-                        .onErrorComplete(e -> !(e instanceof StaleTokenException) || isMaybeCommitted(error))
-                        .then(Mono.error(error))));
+    public Mono<Void> commit(Mono<Void> driverCommit, Mono<Void> driverRollback) {
+        Mono<Void> commit = Mono.defer(() -> {
+            Mono<Void> healthy = OptionalSteps.then(barrier.closeNow(), this::failNowIfRollbackOnly);
+            Mono<Void> connected = OptionalSteps.then(healthy, this::requireSession);
+            return OptionalSteps.then(connected, () -> sendCommit(driverCommit));
+        });
+        return guardStep(commit.onErrorResume(error -> analyzer().failCommit(error, rollBack(driverRollback))));
     }
 
-    private Mono<Void> sendCommit(Mono<Void> ofDriver) {
-        notes.choseLevel(null);
+    private Mono<Void> sendCommit(Mono<Void> driverCall) {
+        sessionState.choseLevel(null);
         Mono<Void> commit =
-                fence.commit(monitored.pendingCalls().during(ofDriver)).doOnError(this::markIfUnknown);
+                fence.commit(monitored.pendingCalls.during(driverCall)).doOnError(this::markIfUnknown);
         if (!turns.exist()) {
             return commit;
         }
@@ -491,96 +427,39 @@ public final class ApplicationTransaction<C> {
         }
     }
 
-    /**
-     * Fails before the commit if the session is gone, as when the next holder has ended it. The caller then knows that
-     * nothing was committed. A COMMIT on the dead connection could only report an unknown outcome. (E9)
-     */
     private Mono<Void> requireSession() {
         if (!fence.hasEntered()) {
             return Mono.empty();
         }
-        // A slow statement is no silence, and a test after each would add to the load of a slow server. Under an ended
-        // lease, its time may have been a pause of this process instead.
-        boolean isTrusted = now() - lastUse < TRUSTED_MILLIS
-                || (monitored.pendingCalls().hasMovedWithin(TRUSTED_MILLIS) && !chain.hasEnded());
-        Mono<Boolean> isConnected = isTrusted
+        // The time of a slow statement does not count as idle, because a validation after each would add load to a slow
+        // server. If the lease has ended, that time may have been a pause of this process, so it does count.
+        boolean isRecentlyUsed = now() - lastUse < MAX_IDLE_MILLIS
+                || (monitored.pendingCalls.hasCallEndedWithin(MAX_IDLE_MILLIS) && !chain.hasEnded());
+        Mono<Boolean> isConnected = isRecentlyUsed
                 ? monitored.session().isConnected()
                 : monitored.send("SELECT 1").thenReturn(true).onErrorResume(e -> Mono.just(!monitored.isUnusable()));
-        return isConnected.flatMap(is -> {
-            if (is) {
-                return Mono.empty();
-            }
-            monitored.markUnusable();
-            return successor()
-                    .flatMap(Mono::<Void>error)
-                    .then(Mono.error(() -> FenceErrors.closedBeforeCommit(description)));
-        });
+        return isConnected.flatMap(
+                connected -> connected ? Mono.empty() : analyzer().failClosedSession());
     }
 
-    /** Emits the error to report for a failed statement. A statement that may have committed is never called stale. */
     public Mono<Throwable> explain(UserStatement statement, Throwable error) {
         Throwable reason = rollbackCause;
         if (reason != null) {
             return Mono.just(reason);
         }
         Throwable explained = fence.explain(error);
-        return fence.mayCommit(statement)
-                ? hasLostSession(explained)
-                        .map(isLost -> isLost ? noteIfUnknown(translateCommitError(explained)) : explained)
-                : ofSuccessor(explained);
-    }
-
-    /**
-     * Replaces the loss of an entered session with a stale token, if a later holder has advanced. That advance ends the
-     * session, but the driver only reports a broken connection, which would invite a retry with the same token. (E13)
-     */
-    private Mono<Throwable> ofSuccessor(Throwable error) {
-        return hasLostSession(error)
-                .flatMap(isLost -> isLost && fence.hasEntered() ? successor() : Mono.empty())
-                .doOnNext(stale -> markRollbackOnly(stale))
-                .cast(Throwable.class)
-                .defaultIfEmpty(error);
-    }
-
-    private Mono<Boolean> hasLostSession(Throwable error) {
-        Throwable cause = error instanceof FencingGuardException && error.getCause() != null ? error.getCause() : error;
-        return (runner.dialect().isLost(cause) ? monitored.session().hasEnded() : Mono.just(false)).doOnNext(isLost -> {
-            if (isLost) {
-                monitored.markUnusable();
-            }
-        });
-    }
-
-    /** Looks for a later holder only once, because several statements can fail, and each search needs a connection. */
-    private synchronized Mono<StaleTokenException> successor() {
-        if (successor == null) {
-            successor = Mono.defer(this::findSuccessor).cache();
+        if (!fence.mayCommit(statement)) {
+            return analyzer().staleIfTerminated(explained);
         }
-        return successor;
+        Mono<Boolean> hasLostSession = analyzer().hasLostSession(explained);
+        return hasLostSession.map(isLost -> isLost ? noteIfUnknown(translateCommitError(explained)) : explained);
     }
 
-    /**
-     * Reads the fences over another connection, because this one is gone. The answer only improves an error, so the
-     * wait is limited, and without an answer the caller reports the lost connection.
-     */
-    private Mono<StaleTokenException> findSuccessor() {
-        if (monitored.pendingCalls().isGivenUp()) {
-            return Mono.empty();
+    private synchronized FailureAnalyzer analyzer() {
+        if (analyzer == null) {
+            analyzer = new FailureAnalyzer(this);
         }
-        return own(monitored
-                        .secondConnection()
-                        .withConnection(second -> {
-                            second.qualifyWith(notes.schema());
-                            return compare(second).onErrorComplete(e -> second.isCancelled());
-                        })
-                        .timeout(runner.options().lockTimeout())
-                        .onErrorComplete(e -> !(e instanceof StaleTokenException)))
-                .cast(StaleTokenException.class)
-                .onErrorResume(StaleTokenException.class, Mono::just);
-    }
-
-    private Mono<Void> compare(MonitoredSession<?> over) {
-        return new Successors(chain.tokens()).compare(resource -> over.row(fence.highestToken(resource)));
+        return analyzer;
     }
 
     /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */
@@ -591,54 +470,37 @@ public final class ApplicationTransaction<C> {
                 : error;
     }
 
-    /**
-     * Tells whether a look at the fences is pointless after a failed commit: the cause is known, or the link is dead.
-     */
-    private boolean isExplained(Throwable error) {
-        return error == rollbackCause
-                || monitored.isUnusable()
-                || error instanceof StaleTokenException
-                || (error instanceof FencingGuardException own && !own.isTransient());
-    }
-
-    private boolean isMaybeCommitted(Throwable error) {
-        return error instanceof FencingGuardException own
-                ? own.isOutcomeUnknown()
-                : runner.dialect().endsConnection(error);
-    }
-
     /** Revokes the gate, waits for the running requests, and rolls back. After an error, the connection is unusable. */
-    public Mono<Void> rollBack(Mono<Void> ofDriver) {
-        notes.choseLevel(null);
+    public Mono<Void> rollBack(Mono<Void> driverCall) {
+        sessionState.choseLevel(null);
         Mono<Void> rollBack = monitored
                 .limit(barrier.close())
                 .then(Mono.defer(() -> monitored.isUnusable()
                         ? Mono.empty()
-                        : monitored.limit(
-                                fence.rollBack(monitored.pendingCalls().during(ofDriver)))))
+                        : monitored.limit(fence.rollBack(monitored.pendingCalls.during(driverCall)))))
                 .doOnError(e -> monitored.markUnusable())
                 // The server has rolled back with the session, and Spring would report this error instead of the cause.
                 .onErrorComplete(runner.dialect()::isLost);
         return turns.exist() ? rollBack.doOnTerminate(turns::end) : rollBack;
     }
 
-    private StaleTokenException advised(StaleTokenException stale) {
+    private StaleTokenException withAdvice(StaleTokenException stale) {
         return chain.hasEnded() ? stale.withAdvice("the lease has ended; " + BOOKKEEPING) : stale;
     }
 
     /** Gives the guard's statements the leases of the borrower, and reports each error once to the observer. */
-    private Mono<Void> own(Mono<Void> step) {
-        Mono<Void> reported = step.onErrorResume(error -> {
-            Mono<Void> failed = Mono.error(error);
+    <T> Mono<T> guardStep(Mono<T> step) {
+        Mono<T> reported = step.onErrorResume(error -> {
+            Mono<T> failed = Mono.error(error);
             return (error == rollbackCause ? failed : chain.guard().observed(failed))
-                    .onErrorMap(StaleTokenException.class, this::advised);
+                    .onErrorMap(StaleTokenException.class, this::withAdvice);
         });
         // The borrower's Context may contain an onErrorContinue, which must not skip a refusal. (G11)
-        Context known = ownContext;
+        Context known = guardContext;
         return known != null
-                ? reported.contextWrite(ofSubscriber -> known)
-                : reported.contextWrite(stopping -> ownContext = stopping)
+                ? reported.contextWrite(ignored -> known)
+                : reported.contextWrite(stopping -> guardContext = stopping)
                         .onErrorStop()
-                        .contextWrite(ofSubscriber -> chain.context());
+                        .contextWrite(ignored -> chain.context());
     }
 }

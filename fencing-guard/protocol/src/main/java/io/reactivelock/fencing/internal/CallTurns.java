@@ -50,12 +50,12 @@ record CallTurns(List<TurnState> turns, @Nullable String operation) {
     }
 
     /** Fails a transaction before its commit, if a turn was lost during the work. */
-    <T> Mono<T> unlessEnded(Mono<T> work) {
+    <T> Mono<T> requireCurrentAfter(Mono<T> work) {
         return work.doOnSuccess(done -> turns.forEach(TurnWork::requireCurrent));
     }
 
     /** Runs a check in a transaction that the caller ends. The next turn's advance waits for that end. */
-    static Mono<Void> ofCheck(List<TurnState> turns, Object fence, @Nullable Thread owner, Mono<Void> check) {
+    static Mono<Void> aroundCheck(List<TurnState> turns, Object fence, @Nullable Thread owner, Mono<Void> check) {
         return Mono.using(
                 () -> new TurnWork(null),
                 work -> {

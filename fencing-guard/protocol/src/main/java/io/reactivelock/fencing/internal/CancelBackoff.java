@@ -10,17 +10,17 @@ import reactor.core.publisher.Mono;
  */
 public final class CancelBackoff {
 
-    private static final int BEFORE_DOUBLING = 3;
-    private static final int MOST_DOUBLINGS = 6;
+    private static final int ATTEMPTS_PER_DELAY = 3;
+    private static final int MAX_DOUBLINGS = 6;
 
     private CancelBackoff() {}
 
     /** Emits after each pause, without an end. A pause begins when the subscriber asks for the next value. */
-    public static Flux<Long> after(Duration firstPause) {
+    public static Flux<Long> after(Duration firstDelay) {
         return Flux.range(0, Integer.MAX_VALUE)
                 .concatMap(
                         done -> Mono.delay(
-                                firstPause.multipliedBy(1L << Math.min(done / BEFORE_DOUBLING, MOST_DOUBLINGS))),
+                                firstDelay.multipliedBy(1L << Math.min(done / ATTEMPTS_PER_DELAY, MAX_DOUBLINGS))),
                         0);
     }
 }

@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.internal;
 
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -28,7 +30,7 @@ import reactor.util.context.ContextView;
 public final class FencedLeases<C> {
 
     private final AdvanceRegistry<SqlGuard<C>> advances = new AdvanceRegistry<>();
-    private final GuardSchemas schemas = new GuardSchemas();
+    final SchemaLocator schemas = new SchemaLocator();
     private volatile boolean isUsed;
 
     /** Starts to record advances. Until something checks these leases, an advance need not pay for a record. */
@@ -45,15 +47,10 @@ public final class FencedLeases<C> {
         return advances;
     }
 
-    /** Returns the place of the fences, which all guards and tools on this database share. */
-    GuardSchemas schemas() {
-        return schemas;
-    }
-
     void add(SqlGuard<C> guard, String resource, FencingToken token) {
         // A connection derives its resources from the lock names of its leases, so no other resource is recorded.
         if (isUsed && resource.equals(token.lock())) {
-            advances.noteFenced(token, guard, guard.runner().options());
+            advances.noteFenced(token, guard, guard.runner.options());
         }
     }
 
@@ -91,7 +88,8 @@ public final class FencedLeases<C> {
         return in(context, null);
     }
 
-    private @Nullable Chain<C> in(ContextView context, @Nullable String except) {
+    @Nullable
+    Chain<C> in(ContextView context, @Nullable String except) {
         if (!isUsed || !context.hasKey(Lease.class) || ConnectionTemplate.isExempt(context)) {
             return null;
         }
@@ -109,14 +107,6 @@ public final class FencedLeases<C> {
         return first == null ? null : new Chain<>(first, tokens, Context.of(context));
     }
 
-    /** Checks the leases of a Context in a transaction of the guard or a tool, except a resource that it has checked. */
-    Mono<Void> checkBeforeCommit(C connection, ContextView context, @Nullable String checked) {
-        Chain<C> chain = in(context, checked);
-        return chain == null
-                ? Mono.empty()
-                : chain.on(connection, new SessionState()).check();
-    }
-
     /**
      * The fenced leases around one borrower of a connection.
      *
@@ -126,12 +116,12 @@ public final class FencedLeases<C> {
     public record Chain<C>(SqlGuard<C> guard, SortedMap<String, FencingToken> tokens, Context context) {
 
         public ReplyTimeouts timeouts() {
-            return guard.runner().timeouts();
+            return guard.runner.timeouts;
         }
 
         /** Fails a request for a connection at the silence limit. */
         public <T> Mono<T> limit(Mono<T> borrow) {
-            return guard.runner().detector().limit(borrow);
+            return guard.runner.detector().limit(borrow);
         }
 
         /** Tells whether one of the leases was released or lost. */
@@ -158,8 +148,10 @@ public final class FencedLeases<C> {
         }
 
         /** Returns the next transaction on a connection. */
-        public ApplicationTransaction<C> on(C connection, SessionState notes) {
-            return new ApplicationTransaction<>(this, connection, notes);
+        public ApplicationTransaction<C> on(C connection, SessionState sessionState) {
+            String description = "transaction under lock '" + excerpt(tokens.firstKey()) + "'";
+            MonitoredSession<C> monitored = guard.runner.ofApplication(connection, sessionState);
+            return new ApplicationTransaction<>(this, sessionState, description, monitored);
         }
     }
 }

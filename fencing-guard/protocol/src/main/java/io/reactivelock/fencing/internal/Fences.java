@@ -48,9 +48,9 @@ public interface Fences {
     /** Emits the token and its holder as {@code token@holder}, or an empty text. */
     Mono<String> highestToken(String resource);
 
-    Mono<Void> check(MonitoredSession<?> callers, String resource, FencingToken token);
+    Mono<Void> check(MonitoredSession<?> session, String resource, FencingToken token);
 
-    Mono<Void> check(MonitoredSession<?> callers, Map<String, FencingToken> tokens);
+    Mono<Void> check(MonitoredSession<?> session, Map<String, FencingToken> tokens);
 
     /** Returns the form of a guarded transaction, which records the operation unless it is null. */
     GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation);
@@ -68,10 +68,10 @@ public interface Fences {
 
     /** Returns the statements for the transactions of an application under some leases. */
     TransactionFence transactionFence(
-            MonitoredSession<?> callers,
+            MonitoredSession<?> session,
             String description,
             SortedMap<String, FencingToken> tokens,
-            SessionState notes);
+            SessionState sessionState);
 
     void requireWrite(String sql);
 

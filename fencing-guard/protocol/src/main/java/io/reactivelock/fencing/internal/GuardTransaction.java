@@ -33,16 +33,16 @@ public final class GuardTransaction<C> {
     private final Dialect dialect;
     private final FencedLeases<C> fenced;
     private final Context context;
-    private final Interrupts interrupts;
+    private final StatementCanceller canceller;
     private Supplier<Disposable> keepAlive = Disposables::disposed;
     private @Nullable FencingToken checked;
     private volatile @Nullable RequestBarrier barrier;
-    private boolean refusesEndings;
+    private boolean rejectsTransactionControl;
     private boolean hasLockTimeout;
-    private @Nullable Sql last;
+    private @Nullable Sql statementBeforeCommit;
     private Mono<Void> cleanUp = Mono.empty();
     private boolean hasFailedWork;
-    private boolean explainsLoss;
+    private boolean translatesConnectionLoss;
 
     /**
      * The statements that begin a transaction, and commit exactly that transaction.
@@ -59,7 +59,7 @@ public final class GuardTransaction<C> {
         public Plan afterOpen(Function<GuardTransaction<?>, Mono<Void>> step) {
             return new Plan(
                     description,
-                    transaction -> open.apply(transaction).delayUntil(isToRun -> step.apply(transaction)),
+                    transaction -> open.apply(transaction).delayUntil(shouldRun -> step.apply(transaction)),
                     commit);
         }
 
@@ -76,9 +76,9 @@ public final class GuardTransaction<C> {
         this.plan = plan;
         this.monitored = monitored;
         this.dialect = runner.dialect();
-        this.fenced = runner.fenced();
+        this.fenced = runner.fenced;
         this.context = context;
-        this.interrupts = new Interrupts(monitored);
+        this.canceller = new StatementCanceller(monitored);
     }
 
     /** Runs work to its end, because a cancel after its first value would skip its remaining statements. */
@@ -113,13 +113,13 @@ public final class GuardTransaction<C> {
     }
 
     /** Records the token whose fence this transaction has locked. That fence cannot change, so the commit skips it. */
-    void holds(FencingToken token) {
+    void markChecked(FencingToken token) {
         checked = token;
     }
 
     /** Reports work that fails on a lost connection as a transient error of the guard. */
-    void explainLoss() {
-        explainsLoss = true;
+    void translateConnectionLoss() {
+        translatesConnectionLoss = true;
     }
 
     /** Tells whether a user's work has had the connection, and so could have ended the transaction. */
@@ -128,13 +128,13 @@ public final class GuardTransaction<C> {
     }
 
     boolean isWorkRunning() {
-        RequestBarrier ofWork = barrier;
-        return ofWork != null && !ofWork.isRevoked();
+        RequestBarrier current = barrier;
+        return current != null && !current.isRevoked();
     }
 
     /** Lets the work's statements fail before they are sent, if their text shows that they end the transaction. */
-    void refuseEndings() {
-        refusesEndings = true;
+    void rejectTransactionControl() {
+        rejectsTransactionControl = true;
     }
 
     /** Notes whether each lock wait of this transaction lasts exactly the guard's lock timeout. */
@@ -148,12 +148,12 @@ public final class GuardTransaction<C> {
 
     /** Sets a statement that leaves in the round trip of the commit. Its failure must abort the transaction. */
     public void sendWithCommit(Sql statement) {
-        last = statement;
+        statementBeforeCommit = statement;
     }
 
     /** Fails unless each token is the highest of its resource. This step locks nothing. */
     public Mono<Void> compare(SortedMap<String, FencingToken> tokens, Function<String, FenceCall> highestToken) {
-        return new Successors(tokens).compare(resource -> monitored.row(highestToken.apply(resource)));
+        return new FenceReader(monitored, highestToken).requireCurrent(tokens);
     }
 
     /**
@@ -168,9 +168,9 @@ public final class GuardTransaction<C> {
 
     /** Sends a commit, behind the statement of {@link #sendWithCommit}. */
     public Mono<Reply> sendCommit(String commit) {
-        return last == null
+        return statementBeforeCommit == null
                 ? monitored.send(commit)
-                : MonitoredSession.pipeline(monitored.send(last), monitored.send(commit));
+                : MonitoredSession.pipeline(monitored.send(statementBeforeCommit), monitored.send(commit));
     }
 
     /**
@@ -185,34 +185,34 @@ public final class GuardTransaction<C> {
     }
 
     <T> Mono<T> run(Function<GuardTransaction<C>, Mono<T>> body) {
-        monitored.cancellation().subscribe(null, cancelled -> interrupts.start());
+        monitored.cancellation().subscribe(null, cancelled -> canceller.start());
         return Mono.defer(() -> plan.open().apply(this))
                 .onErrorMap(e -> dialect.translateGuardError(plan.description(), Stage.OPEN, e))
                 // A failed begin can repeat on another connection. The work must not run twice. (A13)
-                .doOnNext(isToRun -> monitored.forbidRepeat())
-                .flatMap(isToRun -> isToRun ? body.apply(this) : Mono.empty())
+                .doOnNext(shouldRun -> monitored.forbidRetry())
+                .flatMap(shouldRun -> shouldRun ? body.apply(this) : Mono.empty())
                 .singleOptional()
                 .flatMap(value -> commit().then(cleanUp).then(Mono.justOrEmpty(value)))
                 .onErrorResume(this::rollBack);
     }
 
     /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
-    <T> Mono<T> lend(Function<? super C, ? extends Publisher<? extends T>> work) {
+    <T> Mono<T> runWork(Function<? super C, ? extends Publisher<? extends T>> work) {
         RequestBarrier barrier =
-                new RequestBarrier(plan.description(), monitored.session(), monitored.pendingCalls(), true);
+                new RequestBarrier(plan.description(), monitored.session(), monitored.pendingCalls, true);
         barrier.cancelledIf(monitored::isCancelled);
         this.barrier = barrier;
-        if (refusesEndings) {
-            barrier.refuseTexts(dialect::endsTransaction);
+        if (rejectsTransactionControl) {
+            barrier.rejectSqlIf(dialect::endsTransaction);
         }
-        Disposable signs = keepAlive.get();
+        Disposable keepAlives = keepAlive.get();
         Mono<T> value = firstValue(monitored.session().handle(barrier), work);
         // The work gets the subscriber's own Context back, in which its onErrorContinue still applies. (G11)
         return monitored
-                .unlessCancelled(value.contextWrite(ofProtocol -> context))
+                .unlessCancelled(value.contextWrite(ignored -> context))
                 .materialize()
                 .flatMap(end -> {
-                    signs.dispose();
+                    keepAlives.dispose();
                     return afterWork(barrier, end);
                 });
     }
@@ -222,18 +222,18 @@ public final class GuardTransaction<C> {
      * rollback. After a failure those requests will be rolled back anyway, so they are interrupted. (E22)
      */
     private <T> Mono<T> afterWork(RequestBarrier barrier, Signal<T> end) {
-        boolean isQuiet = barrier.revoke();
+        Mono<Void> drained = barrier.closeNow();
         hasFailedWork = end.isOnError();
         Throwable failure = hasFailedWork ? end.getThrowable() : barrier.misuse();
         Mono<T> outcome = failure == null ? Mono.justOrEmpty(end.get()) : fail(failure);
-        if (isQuiet) {
+        if (OptionalSteps.isNothing(drained)) {
             return outcome;
         }
         if (failure != null) {
-            interrupts.start();
+            canceller.start();
         }
         return monitored
-                .limit(barrier.quiet())
+                .limit(drained)
                 .onErrorResume(timeout -> fail(failure == null ? outlasted(timeout) : failure))
                 .then(outcome);
     }
@@ -250,9 +250,9 @@ public final class GuardTransaction<C> {
      * reply has an unknown outcome. (E9)
      */
     private Mono<?> commit() {
-        Mono<Boolean> isConnected = interrupts
+        Mono<Boolean> isConnected = canceller
                 .end()
-                .then(monitored.pendingCalls().during(monitored.session().isConnected()));
+                .then(monitored.pendingCalls.during(monitored.session().isConnected()));
         return isConnected.flatMap(connected -> {
             if (monitored.isCancelled()) {
                 return monitored.unlessCancelled(Mono.never());
@@ -263,8 +263,10 @@ public final class GuardTransaction<C> {
             }
             String resource = checked == null ? null : checked.lock();
             Mono<?> commit = plan.commit().apply(this).doFirst(monitored::committing);
-            return hasStartedWork() && fenced.isUsed()
-                    ? fenced.checkBeforeCommit(monitored.session().connection(), context, resource)
+            FencedLeases.Chain<C> others = hasStartedWork() ? fenced.in(context, resource) : null;
+            return others != null
+                    ? others.on(monitored.session().connection(), new SessionState())
+                            .check()
                             .onErrorMap(e -> dialect.translateGuardError(plan.description(), Stage.OPEN, e))
                             .then(unlessCancelled(same -> commit))
                     : commit;
@@ -281,19 +283,19 @@ public final class GuardTransaction<C> {
      * cancel they go on until its reply, because it can queue behind a statement that nobody reads any more.
      */
     private <T> Mono<T> rollBack(Throwable failure) {
-        return (monitored.isCancelled() ? Mono.<Void>empty() : interrupts.end())
+        return (monitored.isCancelled() ? Mono.<Void>empty() : canceller.end())
                 .then(Mono.defer(() -> monitored.isUnusable() ? Mono.empty() : dialect.rollBack(monitored)))
                 .then(cleanUp)
                 .thenReturn(failure)
                 .onErrorResume(e -> Mono.just(notRolledBack(failure, e)))
-                .delayUntil(reported -> interrupts.end())
+                .delayUntil(reported -> canceller.end())
                 .flatMap(GuardTransaction::fail);
     }
 
     /** Gives up a connection whose transaction may still be open. The server rolls it back when the session ends. */
     private Throwable notRolledBack(Throwable failure, Throwable error) {
         monitored.markUnusable();
-        if (explainsLoss && hasFailedWork && !interrupts.wasSent()) {
+        if (translatesConnectionLoss && hasFailedWork && !canceller.wasSent()) {
             String message = plan.description() + ": connection lost before the commit: " + failure + "; try again";
             return new FencingGuardException(Kind.TRANSIENT, message, failure);
         }

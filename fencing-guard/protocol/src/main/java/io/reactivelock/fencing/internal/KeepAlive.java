@@ -66,12 +66,12 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
      * Sends keep-alives while the lease is valid and the transaction is open. They have no reply timeout, because they
      * queue behind the work's statements, and the cache lets a sent one outlive the stop.
      */
-    public Disposable start(ReplyTimeouts timer, SqlSession<?> session, String sign, Predicate<Reply> isOpen) {
+    public Disposable start(ReplyTimeouts timer, SqlSession<?> session, String sql, Predicate<Reply> isOpen) {
         HolderSilence allowed = silence;
         if (allowed == null || allowed.signs() == 0) {
             return () -> {};
         }
-        Mono<Reply> request = session.whileInTransaction(Sql.of(sign));
+        Mono<Reply> request = session.whileInTransaction(Sql.of(sql));
         return timer.startLater(() -> Flux.interval(allowed.interval().minus(timer.length()), allowed.interval())
                 .take(allowed.signs())
                 .onBackpressureDrop()

@@ -26,24 +26,19 @@ public final class MonitoredSession<C> extends Borrowed {
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
-    private final PendingCalls pendingCalls;
+    final PendingCalls pendingCalls;
     private volatile @Nullable String schema;
     private volatile boolean lacksGuard;
     private volatile @Nullable String pinnedSession;
-    private volatile boolean isRepeatable = true;
+    private volatile boolean isRetryable = true;
 
     /** Whether the connection or a reply was lost. */
     private volatile boolean isLost;
 
     /** Whether a reply has timed out. The server may then still be running the statement. */
-    private volatile boolean isSilent;
+    private volatile boolean hasTimedOut;
 
     private volatile boolean isCommitting;
-
-    /** Creates a link that only the timeouts limit. */
-    MonitoredSession(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts) {
-        this(session, dialect, timeouts, PendingCalls.unmonitored());
-    }
 
     MonitoredSession(SqlSession<C> session, Dialect dialect, ReplyTimeouts timeouts, PendingCalls pendingCalls) {
         this.pendingCalls = pendingCalls;
@@ -75,12 +70,8 @@ public final class MonitoredSession<C> extends Borrowed {
         return super.isUnusable() || pendingCalls.isGivenUp();
     }
 
-    PendingCalls pendingCalls() {
-        return pendingCalls;
-    }
-
     public Mono<Reply> send(Sql statement) {
-        return timeouts.limitOnly(request(statement)).onErrorMap(this::noticed);
+        return timeouts.limitOnly(request(statement)).onErrorMap(this::recordError);
     }
 
     /** Sends without a reply timeout, for a statement that can queue behind an application's, or run its triggers. */
@@ -89,19 +80,16 @@ public final class MonitoredSession<C> extends Borrowed {
     }
 
     public Mono<Reply> sendWithoutTimeout(Sql statement) {
-        return request(statement).onErrorMap(this::noticed);
+        return request(statement).onErrorMap(this::recordError);
     }
 
     private Mono<Reply> request(Sql statement) {
-        return pendingCalls
-                .during(Mono.defer(() -> {
-                    String known = schema;
-                    return session.send(dialect.forDriver(
-                            known == null
-                                    ? statement
-                                    : statement.withText(dialect.qualified(statement.text(), known))));
-                }))
-                .doOnNext(dialect::onReply);
+        Mono<Reply> request = Mono.defer(() -> {
+            String known = schema;
+            Sql qualified = known == null ? statement : statement.withText(dialect.qualified(statement.text(), known));
+            return session.send(dialect.forDriver(qualified));
+        });
+        return pendingCalls.during(request).doOnNext(dialect::onReply);
     }
 
     /** Sets the schema of the guard's names. Without one, the session looks for them as for any other name. */
@@ -115,8 +103,8 @@ public final class MonitoredSession<C> extends Borrowed {
     }
 
     /** Tells whether no work or statement of a user has run. */
-    boolean isRepeatable() {
-        return isRepeatable;
+    boolean isRetryable() {
+        return isRetryable;
     }
 
     public Mono<Reply> send(FenceCall call) {
@@ -143,19 +131,19 @@ public final class MonitoredSession<C> extends Borrowed {
     public Mono<Reply> withRow(Mono<Reply> request) {
         return request.flatMap(reply -> reply.rows().size() == 1
                 ? Mono.just(reply)
-                : Mono.error(noticed(new EOFException("the reply has no row"))));
+                : Mono.error(recordError(new EOFException("the reply has no row"))));
     }
 
     /** Limits the wait for a reply. */
     public <T> Mono<T> limit(Mono<T> request) {
-        return timeouts.limit(request).onErrorMap(this::noticed);
+        return timeouts.limit(request).onErrorMap(this::recordError);
     }
 
     /** Records what an error says about the connection, before a caller translates or drops that error. */
-    private Throwable noticed(Throwable error) {
+    private Throwable recordError(Throwable error) {
         if (dialect.endsConnection(error)) {
             markUnusable();
-            isSilent |= error instanceof TimeoutException;
+            hasTimedOut |= error instanceof TimeoutException;
             isLost |= dialect.isLost(error);
         }
         lacksGuard |= schema == null && dialect.lacksGuard(error);
@@ -163,16 +151,16 @@ public final class MonitoredSession<C> extends Borrowed {
     }
 
     /** Notes that a user's work or statement follows, which must not run twice. */
-    void forbidRepeat() {
-        isRepeatable = false;
+    void forbidRetry() {
+        isRetryable = false;
     }
 
     /**
      * Tells whether the call has met a dead connection, and can start again on another. After a timeout or a long
      * silence it does not, because each repeat could make the caller wait as long again. (A13)
      */
-    boolean isToRepeat() {
-        return isRepeatable && isLost && !isSilent && !pendingCalls.isGivenUp() && !isCancelled();
+    boolean shouldRetry() {
+        return isRetryable && isLost && !hasTimedOut && !pendingCalls.isGivenUp() && !isCancelled();
     }
 
     /** Notes that the commit is on its way, so that a dialect can keep interrupts away from it. */
@@ -199,18 +187,24 @@ public final class MonitoredSession<C> extends Borrowed {
                 .timeout(isLast ? ConnectionTemplate.INTERRUPT_TIMEOUT : timeouts.length());
     }
 
-    /** Returns a lender of connections beside this one. */
     public ConnectionTemplate<MonitoredSession<C>> secondConnection() {
-        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
+        return template(session.openSecondSession(), dialect, new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT));
+    }
+
+    /** Returns a template for auxiliary connections, which have reply timeouts but no dead-connection detection. */
+    static <C> ConnectionTemplate<MonitoredSession<C>> template(
+            Mono<SqlSession<C>> connect, Dialect dialect, ReplyTimeouts timeouts) {
         return new ConnectionTemplate<>(
-                session.openSecondSession().map(second -> new MonitoredSession<>(second, dialect, patient)), patient);
+                connect.map(opened -> new MonitoredSession<>(opened, dialect, timeouts, PendingCalls.unmonitored())),
+                timeouts);
     }
 
     @Override
     protected void release(Context context, Runnable then) {
-        if (isSilent) {
+        if (hasTimedOut) {
             // A statement that waits for a lock can outlive its connection, so it is stopped first. (G12)
-            ConnectionTemplate.startInterrupt(interrupt(true)).subscribe(null, null, () -> session.close(true, context, then));
+            ConnectionTemplate.startInterrupt(interrupt(true))
+                    .subscribe(null, null, () -> session.close(true, context, then));
         } else {
             session.close(isUnusable(), context, then);
         }

@@ -13,8 +13,8 @@ public interface Operations {
     /** Returns the most characters of a stored result, unless the user sets another limit. */
     int defaultMaxResult();
 
-    /** Deletes up to {@code most} old ids of a consumer, or of all consumers for null, and emits their number. */
-    Mono<Long> forget(@Nullable String consumer, Duration age, int most);
+    /** Deletes up to {@code limit} old ids of a consumer, or of all consumers for null, and emits their number. */
+    Mono<Long> forget(@Nullable String consumer, Duration age, int limit);
 
     /** Tells whether {@link Operation#open} failed only because another waiting attempt came first. */
     boolean isOvertaken(Throwable error);

@@ -57,13 +57,13 @@ import reactor.util.context.ContextView;
  */
 public final class SqlGuard<C> {
     private final Object database;
-    private final CallRunner<C> runner;
-    private final Fences fences;
+    final CallRunner<C> runner;
+    final Fences fences;
     private final LeaseLookup leases;
     private final FencedLeases<C> chains;
     private final GuardObservation observation;
-    private final TextCache<UserStatement> singleTexts;
-    private final TextCache<UserStatement> firstOfBatches;
+    private final TextCache<UserStatement> statementCache;
+    private final TextCache<UserStatement> batchCache;
 
     /**
      * The first guard of a JVM blocks while it reads its SQL from the class path.
@@ -84,8 +84,8 @@ public final class SqlGuard<C> {
         this.chains = chains;
         this.runner = runner;
         this.leases = leases;
-        this.singleTexts = new TextCache<>(sql -> runner.dialect().read(UserStatement.NONE, sql));
-        this.firstOfBatches = new TextCache<>(sql -> runner.dialect().read(UserStatement.BATCH, sql));
+        this.statementCache = new TextCache<>(sql -> runner.dialect().read(UserStatement.NONE, sql));
+        this.batchCache = new TextCache<>(sql -> runner.dialect().read(UserStatement.BATCH, sql));
         this.fences = runner.dialect().fences(runner, leases);
         this.observation = GuardObservation.of(runner.options());
     }
@@ -116,7 +116,8 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
-        Mono<Void> sent = advanced(outside(resource, token, call.description(), call.result()), resource, token);
+        Mono<Void> sent =
+                observeAdvance(fenceCall(resource, token, call.description(), call.result()), resource, token);
         TurnState turn = KnownTurns.of(token);
         Mono<Void> advance = turn == null ? sent : nestedAdvance(turn, resource, sent);
         return isRecorded()
@@ -133,11 +134,12 @@ public final class SqlGuard<C> {
                         && new NestedWriteCheck(database, resource).isInsideOpenWrite(context)
                 ? Mono.empty()
                 : advance.doOnSuccess(done -> turn.noteAdvance(database))
-                        .onErrorMap(FencingGuardException.class, e -> turn.awaitsAdvance() ? behindCheck(e) : e));
+                        .onErrorMap(
+                                FencingGuardException.class, e -> turn.awaitsAdvance() ? withNestedCheckAdvice(e) : e));
     }
 
     /** No retry helps if the transaction that the advance waits for is the caller's own. */
-    private static FencingGuardException behindCheck(FencingGuardException failure) {
+    private static FencingGuardException withNestedCheckAdvice(FencingGuardException failure) {
         return failure.kind() != FencingGuardException.Kind.TRANSIENT
                 ? failure
                 : new FencingGuardException(
@@ -148,7 +150,7 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
-        Fences.Call<Void> call = fences.advance(tokens, () -> progress().andThen(this::fenced));
+        Fences.Call<Void> call = fences.advance(tokens, () -> advanceListener().andThen(this::fenced));
         Mono<Void> advance = observed(NestedWriteCheck.rejectInside(
                 database, Set.copyOf(tokens.keySet()), call.description(), call.result()));
         Map<String, FencingToken> presented = Map.copyOf(tokens);
@@ -164,7 +166,7 @@ public final class SqlGuard<C> {
     }
 
     private boolean isRecorded() {
-        return runner.fenced().isUsed() || chains.isUsed();
+        return runner.fenced.isUsed() || chains.isUsed();
     }
 
     /** A caller can pass equal copies of its leases' tokens. */
@@ -176,12 +178,12 @@ public final class SqlGuard<C> {
     }
 
     public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
-        return advanced(observed(fences.advance(rows, key, token)), rows.prefix() + key, token);
+        return observeAdvance(observed(fences.advance(rows, key, token)), rows.prefix() + key, token);
     }
 
     public Mono<Boolean> fenceOff(String resource, long upTo) {
         Fences.Call<Boolean> call = fences.fenceOff(resource, upTo);
-        return outside(resource, call.description(), call.result());
+        return observed(new NestedWriteCheck(database, resource).rejectInside(call.description(), call.result()));
     }
 
     public Mono<FencingToken> highestToken(String resource) {
@@ -198,20 +200,20 @@ public final class SqlGuard<C> {
      * @param owner the thread of blocking code, whose later re-entries can go on with the checked transaction
      */
     public Mono<Void> check(C connection, String resource, FencingToken token, @Nullable Thread owner) {
-        return checking(List.of(token), owner, fences.check(callers(connection), resource, token));
+        return runCheck(List.of(token), owner, fences.check(callerSession(connection), resource, token));
     }
 
     public Mono<Void> check(C connection, Map<String, FencingToken> tokens) {
-        Mono<Void> check = fences.check(callers(connection), tokens);
-        return checking(List.copyOf(tokens.values()), null, check);
+        Mono<Void> check = fences.check(callerSession(connection), tokens);
+        return runCheck(List.copyOf(tokens.values()), null, check);
     }
 
-    private Mono<Void> checking(List<FencingToken> tokens, @Nullable Thread owner, Mono<Void> check) {
+    private Mono<Void> runCheck(List<FencingToken> tokens, @Nullable Thread owner, Mono<Void> check) {
         return observed(Mono.deferContextual(context -> {
                     Mono<Void> inTurns = check;
                     for (FencingToken token : tokens) {
                         List<TurnState> turns = KnownTurns.of(token, context);
-                        inTurns = turns.isEmpty() ? inTurns : CallTurns.ofCheck(turns, database, owner, inTurns);
+                        inTurns = turns.isEmpty() ? inTurns : CallTurns.aroundCheck(turns, database, owner, inTurns);
                     }
                     return inTurns;
                 }))
@@ -235,7 +237,7 @@ public final class SqlGuard<C> {
 
     /** The application's own writes under a lease commit by themselves, so they need a committed advance. */
     private @Nullable BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
-        return runner.fenced().isUsed() ? null : fences.advancingWrites();
+        return runner.fenced.isUsed() ? null : fences.advancingWrites();
     }
 
     /** Advances the fence and runs the work in a guarded transaction, with one commit where that is safe. (E2) */
@@ -271,16 +273,16 @@ public final class SqlGuard<C> {
             Function<? super C, ? extends Publisher<? extends T>> work) {
         NestedWriteCheck nested = new NestedWriteCheck(database, resource);
         Mono<T> write = Mono.deferContextual(context -> {
-            Mono<T> run = runner.run(inChain(plan, resource, token, context), transaction -> {
-                transaction.holds(token);
-                return transaction.lend(connection -> nested.<T>mark(work.apply(connection), transaction));
+            Mono<T> run = runner.run(withOtherLeases(plan, resource, token, context), transaction -> {
+                transaction.markChecked(token);
+                return transaction.runWork(connection -> nested.<T>mark(work.apply(connection), transaction));
             });
             return CallTurns.mark(run, token, operation, context);
         });
-        return outside(resource, token, plan.description(), write);
+        return fenceCall(resource, token, plan.description(), write);
     }
 
-    private GuardTransaction.Plan inChain(
+    private GuardTransaction.Plan withOtherLeases(
             GuardTransaction.Plan plan, String resource, FencingToken token, ContextView context) {
         FencedLeases.Chain<C> chain = chains.in(context);
         if (chain == null) {
@@ -298,7 +300,7 @@ public final class SqlGuard<C> {
 
     public Update update(String resource, FencingToken token, String sql) {
         Update update = fences.update(resource, token, sql);
-        return update.then(rows -> outside(resource, token, update.description(), inTurns(token, rows)));
+        return update.then(rows -> fenceCall(resource, token, update.description(), inTurns(token, rows)));
     }
 
     public Update update(RowFence rows, String key, FencingToken token, String sql) {
@@ -311,7 +313,7 @@ public final class SqlGuard<C> {
 
     /** Records that the fence has a lease's token, so that the application's own writes under that lease are checked. */
     public void fenced(String resource, FencingToken token) {
-        runner.fenced().add(this, resource, token);
+        runner.fenced.add(this, resource, token);
         chains.add(this, resource, token);
     }
 
@@ -321,10 +323,10 @@ public final class SqlGuard<C> {
      */
     public UserStatement read(UserStatement earlier, String sql) {
         if (earlier.equals(UserStatement.NONE)) {
-            return singleTexts.of(sql);
+            return statementCache.of(sql);
         }
         return earlier.equals(UserStatement.BATCH)
-                ? firstOfBatches.of(sql)
+                ? batchCache.of(sql)
                 : runner.dialect().read(earlier, sql);
     }
 
@@ -333,27 +335,20 @@ public final class SqlGuard<C> {
         return runner.dialect().withRowCount(sql, rows);
     }
 
-    CallRunner<C> runner() {
-        return runner;
-    }
-
-    Fences fences() {
-        return fences;
-    }
-
-    private MonitoredSession<C> callers(C connection) {
+    private MonitoredSession<C> callerSession(C connection) {
         return runner.ofCaller(Objects.requireNonNull(connection, "connection"));
     }
 
-    private <T> Mono<T> outside(String resource, FencingToken token, String description, Mono<T> call) {
-        return outside(resource, description, unblocking(call, resource, token));
+    private <T> Mono<T> fenceCall(String resource, FencingToken token, String description, Mono<T> call) {
+        return observed(new NestedWriteCheck(database, resource)
+                .rejectInside(description, terminateStuckHolderOnTimeout(call, resource, token)));
     }
 
     /**
      * Frees the fence for the next attempt, if a holder has waited for it in vain. That can end another session, so the
      * caller needs a valid lease, which shows that the earlier holder has lost the lock. (E13)
      */
-    <T> Mono<T> unblocking(Mono<T> call, String resource, FencingToken token) {
+    <T> Mono<T> terminateStuckHolderOnTimeout(Mono<T> call, String resource, FencingToken token) {
         return call.onErrorResume(
                 FencingGuardException.class,
                 error -> Mono.deferContextual(context -> {
@@ -365,25 +360,20 @@ public final class SqlGuard<C> {
                 }));
     }
 
-    /** Refuses a call inside a write to the same resource, where it would wait for that write's fence. (E21) */
-    private <T> Mono<T> outside(String resource, String description, Mono<T> call) {
-        return observed(new NestedWriteCheck(database, resource).rejectInside(description, call));
-    }
-
-    Mono<Void> advanced(Mono<Void> advance, String resource, FencingToken token) {
+    Mono<Void> observeAdvance(Mono<Void> advance, String resource, FencingToken token) {
         Mono<Void> reported = advance.doOnError(error -> {
             if (error instanceof StaleTokenException stale && stale.resource().equals(resource)) {
                 TokenFloors.refused(token, stale.highest());
             }
         });
         return observation.isObserved()
-                ? Mono.fromSupplier(this::progress)
+                ? Mono.fromSupplier(this::advanceListener)
                         .flatMap(advanced -> reported.doOnSuccess(done -> advanced.accept(resource, token)))
                 : reported;
     }
 
     /** Returns a listener that reports advances with the time since this moment. */
-    private BiConsumer<String, FencingToken> progress() {
+    private BiConsumer<String, FencingToken> advanceListener() {
         long since = observation.moment();
         return (resource, token) -> observation.advanced(resource, token, since);
     }

@@ -17,30 +17,30 @@ import reactor.core.publisher.Mono;
  */
 public final class SqlOnce<C> {
     /** The number of ids that one transaction deletes. A small batch keeps their rows locked only briefly. */
-    private static final int BATCH = 1_000;
+    private static final int BATCH_SIZE = 1_000;
 
     /** How often a waiting attempt starts again because another one came first. Each time, an attempt has failed. */
-    private static final int OVERTAKEN = 100;
+    private static final int MAX_RETRIES = 100;
 
     private static final String WITHOUT_ID = "work without an operation id";
 
     private final CallRunner<C> runner;
     private final Operations operations;
     private final String consumer;
-    private final boolean explainsLoss;
+    private final boolean translatesConnectionLoss;
     private final Function<String, Operations.Operation> ids;
     private final int maxResult;
 
     /**
      * The first instance of a JVM blocks while it reads its SQL from the class path.
      *
-     * @param explainsLoss whether work that fails on a lost connection reports a transient error instead of its own
+     * @param translatesConnectionLoss whether work that fails on a lost connection reports a transient error instead of its own
      */
-    public SqlOnce(CallRunner<C> runner, String consumer, boolean explainsLoss) {
+    public SqlOnce(CallRunner<C> runner, String consumer, boolean translatesConnectionLoss) {
         this.runner = runner;
         this.operations = runner.dialect().operations(runner);
         this.consumer = consumer;
-        this.explainsLoss = explainsLoss;
+        this.translatesConnectionLoss = translatesConnectionLoss;
         this.ids = operations.of(consumer, runner.options().lockTimeout());
         this.maxResult = operations.defaultMaxResult();
         Operations.Operation unused = ids.apply("any"); // validates the consumer name
@@ -50,7 +50,7 @@ public final class SqlOnce<C> {
         this.runner = other.runner;
         this.operations = other.operations;
         this.consumer = other.consumer;
-        this.explainsLoss = other.explainsLoss;
+        this.translatesConnectionLoss = other.translatesConnectionLoss;
         this.ids = ids;
         this.maxResult = maxResult;
     }
@@ -67,42 +67,43 @@ public final class SqlOnce<C> {
 
     public <T> Mono<T> run(String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return inOwn(
+        return inNewTransaction(
                 ids.apply(operation),
                 Isolation.READ_COMMITTED,
-                (transaction, start) -> start.isFirst() ? lend(transaction, work) : Mono.empty(),
-                OVERTAKEN);
+                MAX_RETRIES,
+                (transaction, start) -> start.isFirst() ? runWork(transaction, work) : Mono.empty());
     }
 
-    public <T> Mono<T> run(C callers, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
+    public <T> Mono<T> run(C connection, String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return runner.inCallerTransaction(callers, id.description(), id::begin)
+        return runner.inCallerTransaction(connection, id.description(), id::begin)
                 .onErrorStop() // G11
-                .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(callers, work) : Mono.empty());
+                .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(connection, work) : Mono.empty());
     }
 
     public Mono<String> remember(String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return inOwn(
+        return inNewTransaction(
                 id,
                 Isolation.READ_COMMITTED,
+                MAX_RETRIES,
                 (transaction, start) -> start.isFirst()
-                        ? this.<String>lend(transaction, work)
+                        ? this.<String>runWork(transaction, work)
                                 .flatMap(result -> store(transaction.monitored(), id, result))
-                        : Mono.justOrEmpty(start.result()),
-                OVERTAKEN);
+                        : Mono.justOrEmpty(start.result()));
     }
 
-    public Mono<String> remember(C callers, String operation, Function<? super C, ? extends Publisher<String>> work) {
+    public Mono<String> remember(
+            C connection, String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
-        return runner.inCallerTransaction(callers, id.description(), id::begin)
+        return runner.inCallerTransaction(connection, id.description(), id::begin)
                 .onErrorStop() // G11
                 .flatMap(start -> start.isFirst()
-                        ? GuardTransaction.<C, String>firstValue(callers, work)
-                                .flatMap(result -> store(runner.join(callers, id.description()), id, result))
+                        ? GuardTransaction.<C, String>firstValue(connection, work)
+                                .flatMap(result -> store(runner.join(connection, id.description()), id, result))
                         : Mono.justOrEmpty(start.result()));
     }
 
@@ -110,7 +111,7 @@ public final class SqlOnce<C> {
     public <T> Mono<T> runWithoutId(Function<? super C, ? extends Publisher<? extends T>> work) {
         return runner.run(
                 runner.dialect().unfenced(WITHOUT_ID, Isolation.READ_COMMITTED),
-                transaction -> lend(transaction, work));
+                transaction -> runWork(transaction, work));
     }
 
     /**
@@ -119,31 +120,24 @@ public final class SqlOnce<C> {
      */
     public Mono<String> serve(String operation, BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
         Operations.Operation id = ids.apply(operation);
-        return inOwn(
-                id,
-                Isolation.SESSION,
-                (transaction, start) ->
-                        start.isFirst() ? serve(transaction, id, handler) : Mono.justOrEmpty(start.result()),
-                OVERTAKEN);
-    }
-
-    private Mono<String> serve(
-            GuardTransaction<C> transaction,
-            Operations.Operation id,
-            BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
-        RestartableTransaction restartable = new RestartableTransaction(transaction, id, runner.dialect());
-        transaction.refuseEndings();
-        return this.<String>lend(transaction, connection -> handler.apply(connection, restartable))
-                .single()
-                .delayUntil(result -> restartable.requireId())
-                .delayUntil(result -> id.storeLast(transaction, result, maxResult));
+        return inNewTransaction(id, Isolation.SESSION, MAX_RETRIES, (transaction, start) -> {
+            if (!start.isFirst()) {
+                return Mono.justOrEmpty(start.result());
+            }
+            RestartableTransaction restartable = new RestartableTransaction(transaction, id, runner.dialect());
+            transaction.rejectTransactionControl();
+            return this.<String>runWork(transaction, connection -> handler.apply(connection, restartable))
+                    .single()
+                    .delayUntil(result -> restartable.requireId())
+                    .delayUntil(result -> id.storeLast(transaction, result, maxResult));
+        });
     }
 
     /** Runs a handler in the same kind of transaction as {@link #serve}, without an id. */
     public <T> Mono<T> serveWithoutId(Function<? super C, ? extends Publisher<? extends T>> handler) {
         return runner.run(runner.dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
-            transaction.refuseEndings();
-            return lend(transaction, handler);
+            transaction.rejectTransactionControl();
+            return runWork(transaction, handler);
         });
     }
 
@@ -154,24 +148,24 @@ public final class SqlOnce<C> {
     }
 
     public Mono<Long> forget(Duration age) {
-        return inBatches(operations.forget(null, age, BATCH));
+        return inBatches(operations.forget(null, age, BATCH_SIZE));
     }
 
     public Mono<Long> forgetOwn(Duration age) {
-        return inBatches(operations.forget(consumer, age, BATCH));
+        return inBatches(operations.forget(consumer, age, BATCH_SIZE));
     }
 
     private static Mono<Long> inBatches(Mono<Long> batch) {
-        return batch.expand(forgotten -> forgotten < BATCH ? Mono.empty() : batch)
+        return batch.expand(forgotten -> forgotten < BATCH_SIZE ? Mono.empty() : batch)
                 .reduce(0L, Long::sum);
     }
 
-    private <T> Mono<T> lend(
+    private <T> Mono<T> runWork(
             GuardTransaction<C> transaction, Function<? super C, ? extends Publisher<? extends T>> work) {
-        if (explainsLoss) {
-            transaction.explainLoss();
+        if (translatesConnectionLoss) {
+            transaction.translateConnectionLoss();
         }
-        return transaction.lend(work);
+        return transaction.runWork(work);
     }
 
     private Mono<String> store(MonitoredSession<?> monitored, Operations.Operation id, String result) {
@@ -179,11 +173,11 @@ public final class SqlOnce<C> {
     }
 
     /** Starts again only before the work, so that one subscription calls the work at most once. */
-    private <T> Mono<T> inOwn(
+    private <T> Mono<T> inNewTransaction(
             Operations.Operation id,
             Isolation level,
-            BiFunction<GuardTransaction<C>, Operations.Start, Mono<T>> work,
-            int repeats) {
+            int retries,
+            BiFunction<GuardTransaction<C>, Operations.Start, Mono<T>> work) {
         return Mono.defer(() -> {
             AtomicReference<Operations.@Nullable Start> start = new AtomicReference<>();
             GuardTransaction.Plan plan = new GuardTransaction.Plan(
@@ -193,8 +187,8 @@ public final class SqlOnce<C> {
                     runner.dialect().unfenced(id.description(), level).commit());
             return runner.run(plan, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
-                            e -> start.get() == null && repeats > 0 && operations.isOvertaken(e),
-                            e -> inOwn(id, level, work, repeats - 1));
+                            e -> start.get() == null && retries > 0 && operations.isOvertaken(e),
+                            e -> inNewTransaction(id, level, retries - 1, work));
         });
     }
 }

@@ -35,7 +35,7 @@ public interface TransactionFence {
     Mono<Void> open(SortedMap<String, FencingToken> due);
 
     /** Runs the application's own begin. It must commit no write that is pending. */
-    Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning);
+    Mono<Void> begin(Mono<Void> driverCall, BeginOptions options);
 
     /**
      * Notes that the driver's own commit or rollback must end this transaction. The driver remembers a setting for it,
@@ -101,8 +101,8 @@ public interface TransactionFence {
     Mono<Void> check();
 
     /** Checks, commits, and restores the session. */
-    Mono<Void> commit(Mono<Void> ofDriver);
+    Mono<Void> commit(Mono<Void> driverCall);
 
     /** Rolls back, and restores the session. */
-    Mono<Void> rollBack(Mono<Void> ofDriver);
+    Mono<Void> rollBack(Mono<Void> driverCall);
 }

@@ -6,7 +6,6 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.internal.turns.TurnWork;
-import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
 import java.util.Collections;
 import java.util.List;
@@ -35,7 +34,7 @@ final class TransactionTurns {
     /** Whether the server has said that each statement of this transaction sees the latest commits. */
     private volatile boolean readsLatest;
 
-    /** The {@linkplain KnownTurns#moment moment} before the transaction's snapshot, if it may have one. */
+    /** The moment before the transaction's snapshot, if it may have one. */
     private volatile long snapshot = Long.MAX_VALUE;
 
     /** Tells whether a turn has had a part in the transaction. */
@@ -46,68 +45,62 @@ final class TransactionTurns {
     /**
      * Admits a statement, or throws. A refusal dooms the transaction, unless that belongs to the code around the turn.
      *
-     * @param ofSender the turns of the code that sends the statement
-     * @param owning the turns that own the connection
+     * @param senderTurns the turns of the code that sends the statement
+     * @param ownerTurns the turns that own the connection
      * @param owner the thread of blocking code, or null if the connection belongs to its borrower
      */
     void admit(
-            List<TurnState> ofSender,
-            List<TurnState> owning,
+            List<TurnState> senderTurns,
+            List<TurnState> ownerTurns,
             UserStatement statement,
             boolean isAutoCommitStatement,
             @Nullable Thread owner,
             ApplicationTransaction<?> transaction) {
         TurnWork known = work;
-        if (known == null && ofSender.isEmpty() && owning.isEmpty()) {
+        if (known == null && senderTurns.isEmpty() && ownerTurns.isEmpty()) {
             return;
         }
-        TurnWork own = known == null ? new TurnWork(null) : known;
-        work = own;
-        boolean dooms = !Collections.disjoint(ofSender, owning);
+        TurnWork current = known == null ? new TurnWork(null) : known;
+        work = current;
+        boolean marksRollbackOnly = !Collections.disjoint(senderTurns, ownerTurns);
         try {
-            join(own, ofSender, statement, isAutoCommitStatement, owner);
-            dooms = true;
-            join(own, owning, statement, true, owner);
-        } catch (StaleTokenException late) {
-            if (dooms && !isAutoCommitStatement) {
-                transaction.markRollbackOnly(late);
+            join(current, senderTurns, statement, isAutoCommitStatement, owner);
+            marksRollbackOnly = true;
+            join(current, ownerTurns, statement, true, owner);
+        } catch (StaleTokenException stale) {
+            if (marksRollbackOnly && !isAutoCommitStatement) {
+                transaction.markRollbackOnly(stale);
             }
-            throw late;
+            throw stale;
         }
-        sending(statement, isAutoCommitStatement);
-        if (!isAutoCommitStatement && owner != null) {
-            ofSender.forEach(TurnState::noteWatched);
-        }
-    }
-
-    /**
-     * @param holds whether the turns own the transaction
-     */
-    private static void join(
-            TurnWork work, List<TurnState> turns, UserStatement statement, boolean holds, @Nullable Thread owner) {
-        for (TurnState turn : turns) {
-            if (statement.mayWrite() && holds) {
-                work.hold(turn, owner);
-            } else if (statement.mayWrite()) {
-                TurnWork.requireCurrent(turn);
-            }
-            work.join(turn);
-        }
-    }
-
-    /** Notes an admitted statement, also one that the code around the turns sends. */
-    private void sending(UserStatement statement, boolean isAutoCommitStatement) {
         if (statement.mayWrite()) {
             mayHaveWritten = true;
         }
         if (isAutoCommitStatement || (statement.mayChangeTransaction() && !statement.isOnly(StatementKind.ROLLBACK))) {
             committing();
         }
+        if (!isAutoCommitStatement && owner != null) {
+            senderTurns.forEach(TurnState::noteWatched);
+        }
     }
 
-    /** Notes that the transaction may have a snapshot from now on. */
-    void noteSnapshot() {
-        noteSnapshot(KnownTurns.moment());
+    /**
+     * @param delaysLaterTurns whether the turns own the transaction
+     */
+    private static void join(
+            TurnWork work,
+            List<TurnState> turns,
+            UserStatement statement,
+            boolean delaysLaterTurns,
+            @Nullable Thread owner) {
+        for (TurnState turn : turns) {
+            if (statement.mayWrite() && delaysLaterTurns) {
+                work.hold(turn, owner);
+            } else if (statement.mayWrite()) {
+                TurnWork.requireCurrent(turn);
+            }
+            work.join(turn);
+        }
     }
 
     void noteSnapshot(long moment) {
@@ -143,25 +136,25 @@ final class TransactionTurns {
     }
 
     void committing() {
-        TurnWork own = work;
-        if (own != null && mayHaveWritten) {
-            own.noteCommit();
+        TurnWork current = work;
+        if (current != null && mayHaveWritten) {
+            current.noteCommit();
         }
     }
 
     void noteUnknown(Throwable outcome) {
-        TurnWork own = work;
-        if (own != null && mayHaveWritten) {
-            own.noteUnknown(outcome);
+        TurnWork current = work;
+        if (current != null && mayHaveWritten) {
+            current.noteUnknown(outcome);
         }
     }
 
     /** Lets later turns start. */
     void end() {
-        TurnWork own = work;
-        if (own != null) {
+        TurnWork current = work;
+        if (current != null) {
             readsLatest = false;
-            own.end();
+            current.end();
         }
     }
 

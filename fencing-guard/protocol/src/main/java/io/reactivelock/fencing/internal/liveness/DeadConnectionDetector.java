@@ -50,15 +50,15 @@ public final class DeadConnectionDetector {
     private static final Logger LOG = Loggers.getLogger(DeadConnectionDetector.class);
 
     /** The time without a sign of life after which the detector warns. */
-    private static final int TO_WARN = 60;
+    private static final int WARN_AFTER_TICKS = 60;
 
     /** The time between two readings of the system's sockets, of which there can be many, while no packet is missed. */
-    private static final int TO_READ_AGAIN = 5;
+    private static final int SOCKET_READ_TICKS = 5;
 
     private final Duration limit;
-    private final SessionActivityProbe questions;
-    private final Function<Collection<DriverSocket>, Mono<LostPackets>> sockets;
-    private final IdleConnectionValidator doubts;
+    private final SessionActivityProbe activityProbe;
+    private final Function<Collection<DriverSocket>, Mono<LostPackets>> socketReader;
+    private final IdleConnectionValidator idleValidator;
     private final Set<PendingCalls> busy = ConcurrentHashMap.newKeySet();
     private final Consumer<PendingCalls> onBusy = this::add;
     private final Consumer<PendingCalls> onIdle = busy::remove;
@@ -73,21 +73,21 @@ public final class DeadConnectionDetector {
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
     // Only a tick uses this
-    private int sinceReading = TO_READ_AGAIN;
+    private int sinceReading = SOCKET_READ_TICKS;
 
     /**
      * @param limit the silence limit, or zero for none
-     * @param sockets asks the operating system about some sockets
+     * @param socketReader asks the operating system about some sockets
      */
     public DeadConnectionDetector(
             Duration limit,
-            SessionActivityProbe questions,
-            Function<Collection<DriverSocket>, Mono<LostPackets>> sockets,
-            IdleConnectionValidator doubts) {
+            SessionActivityProbe activityProbe,
+            Function<Collection<DriverSocket>, Mono<LostPackets>> socketReader,
+            IdleConnectionValidator idleValidator) {
         this.limit = limit;
-        this.questions = questions;
-        this.sockets = sockets;
-        this.doubts = doubts;
+        this.activityProbe = activityProbe;
+        this.socketReader = socketReader;
+        this.idleValidator = idleValidator;
     }
 
     /** Returns the pending calls of one borrower of a connection. */
@@ -125,7 +125,7 @@ public final class DeadConnectionDetector {
         }
     }
 
-    private void tick(Scheduler own) {
+    private void tick(Scheduler scheduler) {
         try {
             silences.values().stream().filter(Silence::hasEnded).forEach(this::forget);
             for (PendingCalls pendingCalls : busy) {
@@ -138,15 +138,15 @@ public final class DeadConnectionDetector {
             }
             List<Silence> all = List.copyOf(silences.values());
             readSockets(all.stream().filter(Silence::isLong).toList());
-            questions.askIfDue(all);
+            activityProbe.probeIfDue(all);
         } finally {
-            timer.compareAndSet(own, null);
+            timer.compareAndSet(scheduler, null);
             keepTicking();
         }
     }
 
     private void forget(Silence silence) {
-        silences.remove(silence.pendingCalls());
+        silences.remove(silence.pendingCalls);
         silence.restoreSocket();
     }
 
@@ -158,35 +158,39 @@ public final class DeadConnectionDetector {
                     silence.isLeaseLost()
                             ? "its lease is lost"
                             : "it has reached the silenceLimit of " + Texts.duration(limit));
-        } else if (silence.sinceLife() >= TO_WARN && !hasWarned.getAndSet(true)) {
+        } else if (silence.sinceActivity() >= WARN_AFTER_TICKS && !hasWarned.getAndSet(true)) {
             LOG.warn(
                     "A database call under a lock has shown no sign of life for {} s. The guard cannot tell whether it"
                             + " is slow or its connection is dead, and {}. Check the pool, the network and the server."
                             + " Set silenceLimit above the time of your slowest healthy call.",
-                    TO_WARN,
+                    WARN_AFTER_TICKS,
                     limit.isZero() ? "waits without a limit" : "fails it after " + Texts.duration(limit));
         }
     }
 
     private void readSockets(List<Silence> silent) {
-        boolean isDue = ++sinceReading >= TO_READ_AGAIN || silent.stream().anyMatch(Silence::missesPackets);
-        List<DriverSocket> wires =
-                silent.stream().flatMap(one -> one.socket().stream()).toList();
-        if (isDue && !wires.isEmpty() && isReading.compareAndSet(false, true)) {
+        boolean isDue =
+                ++sinceReading >= SOCKET_READ_TICKS || silent.stream().anyMatch(Silence::hasUnacknowledgedPackets);
+        List<DriverSocket> silentSockets = silent.stream()
+                .flatMap(one -> one.pendingCalls.socket().stream())
+                .toList();
+        if (isDue && !silentSockets.isEmpty() && isReading.compareAndSet(false, true)) {
             sinceReading = 0;
-            sockets.apply(wires)
-                    .doOnNext(lost -> silent.forEach(silence -> weigh(silence, lost)))
+            socketReader
+                    .apply(silentSockets)
+                    .doOnNext(lost -> silent.forEach(silence -> evaluate(silence, lost)))
                     .doFinally(end -> isReading.set(false))
                     .subscribe(null, e -> LOG.debug("Could not read the state of the sockets", e));
         }
     }
 
-    private void weigh(Silence silence, LostPackets lost) {
-        boolean hadMissed = silence.missesPackets();
-        if (silence.isProvenDead(silence.socket().map(lost::unanswered).orElse(0))) {
+    private void evaluate(Silence silence, LostPackets lost) {
+        boolean hadMissed = silence.hasUnacknowledgedPackets();
+        if (silence.isProvenDead(
+                silence.pendingCalls.socket().map(lost::unanswered).orElse(0))) {
             giveUp(silence, "its packets are not acknowledged");
-        } else if (!hadMissed && silence.missesPackets()) {
-            doubts.start();
+        } else if (!hadMissed && silence.hasUnacknowledgedPackets()) {
+            idleValidator.start();
         }
     }
 
@@ -194,8 +198,8 @@ public final class DeadConnectionDetector {
         if (!silence.giveUp()) {
             return;
         }
-        busy.remove(silence.pendingCalls());
-        boolean hasConnection = silence.pendingCalls().connection() != null;
+        busy.remove(silence.pendingCalls);
+        boolean hasConnection = silence.pendingCalls.connection() != null;
         LOG.warn(
                 "Giving up {} after {} s of silence, because {}. Its call fails. Check the network and the server.",
                 hasConnection ? "a database connection" : "the wait for a database connection",
@@ -203,7 +207,7 @@ public final class DeadConnectionDetector {
                 reason);
         // A lost lease says nothing about the network.
         if (hasConnection && !silence.isLeaseLost()) {
-            doubts.start();
+            idleValidator.start();
         }
     }
 }

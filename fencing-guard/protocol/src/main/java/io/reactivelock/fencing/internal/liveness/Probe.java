@@ -16,12 +16,12 @@ public final class Probe extends Borrowed {
 
     private final SqlSession<?> session;
     private final ReplyTimeouts timeouts;
-    private final ToIntFunction<Throwable> numbers;
+    private final ToIntFunction<Throwable> errorCode;
 
-    Probe(SqlSession<?> session, ReplyTimeouts timeouts, ToIntFunction<Throwable> numbers) {
+    Probe(SqlSession<?> session, ReplyTimeouts timeouts, ToIntFunction<Throwable> errorCode) {
         this.session = session;
         this.timeouts = timeouts;
-        this.numbers = numbers;
+        this.errorCode = errorCode;
     }
 
     public PhysicalConnection connection() {
@@ -41,7 +41,7 @@ public final class Probe extends Borrowed {
         return timeouts.limit(session.send(Sql.of(sql)))
                 .then(Mono.<Integer>empty())
                 .doOnError(keepsSession.negate(), e -> markUnusable())
-                .onErrorResume(e -> Mono.just(numbers.applyAsInt(e)));
+                .onErrorResume(e -> Mono.just(errorCode.applyAsInt(e)));
     }
 
     @Override

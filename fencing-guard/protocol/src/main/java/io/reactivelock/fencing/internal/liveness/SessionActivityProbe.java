@@ -23,14 +23,14 @@ public final class SessionActivityProbe {
 
     private static final Logger LOG = Loggers.getLogger(SessionActivityProbe.class);
 
-    private static final Duration BETWEEN_LOGINS = Duration.ofSeconds(10);
+    private static final Duration LOGIN_INTERVAL = Duration.ofSeconds(10);
 
     /** The time of the last login for each pool. The map is static, because guards and tools can share a pool. */
     private static final Map<Object, Long> LAST_LOGINS = new WeakHashMap<>();
 
     private final ProbeSource<?> pool;
     private final SessionInspector inspector;
-    private final AtomicBoolean isAsking = new AtomicBoolean();
+    private final AtomicBoolean isProbing = new AtomicBoolean();
 
     public SessionActivityProbe(ProbeSource<?> pool, SessionInspector inspector) {
         this.pool = pool;
@@ -38,34 +38,33 @@ public final class SessionActivityProbe {
     }
 
     /** Logs in if one of the silences needs a question, and then asks about the other long ones too. */
-    void askIfDue(List<Silence> silences) {
+    void probeIfDue(List<Silence> silences) {
         List<Silence> due = silences.stream()
-                .filter(one -> one.pendingCalls().connection() != null
-                        && !one.pendingCalls().isGivenUp())
-                .filter(one -> one.isLong() || one.needsQuestion())
+                .filter(one -> one.pendingCalls.connection() != null && !one.pendingCalls.isGivenUp())
+                .filter(one -> one.isLong() || one.needsProbe())
                 .toList();
-        if (isAsking.get() || due.stream().noneMatch(Silence::needsQuestion) || !takeLogin()) {
+        if (isProbing.get() || due.stream().noneMatch(Silence::needsProbe) || !tryReserveLogin()) {
             return;
         }
-        isAsking.set(true);
-        due.forEach(Silence::asked);
-        ReplyTimeouts patient = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
+        isProbing.set(true);
+        due.forEach(Silence::markProbed);
+        ReplyTimeouts timeout = new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT);
         new ConnectionTemplate<>(
-                        Mono.defer(pool::connectOutsidePool).map(session -> new Probe(session, patient, pool::number)),
-                        patient)
-                .withConnection(other -> Flux.fromIterable(due)
-                        .concatMap(silence -> ask(other, silence))
+                        Mono.defer(pool::connectOutsidePool).map(session -> new Probe(session, timeout, pool::number)),
+                        timeout)
+                .withConnection(probe -> Flux.fromIterable(due)
+                        .concatMap(silence -> inspect(probe, silence))
                         .then())
-                .doFinally(end -> isAsking.set(false))
+                .doFinally(end -> isProbing.set(false))
                 .subscribe(null, e -> LOG.debug("Could not ask the server about a silent connection", e));
     }
 
-    private boolean takeLogin() {
+    private boolean tryReserveLogin() {
         long now = Schedulers.parallel().now(TimeUnit.NANOSECONDS);
         Object key = pool.source();
         synchronized (LAST_LOGINS) {
             Long last = LAST_LOGINS.get(key);
-            if (last != null && now - last < BETWEEN_LOGINS.toNanos()) {
+            if (last != null && now - last < LOGIN_INTERVAL.toNanos()) {
                 return false;
             }
             LAST_LOGINS.put(key, now);
@@ -73,15 +72,13 @@ public final class SessionActivityProbe {
         }
     }
 
-    private Mono<Boolean> ask(Probe other, Silence silence) {
+    private Mono<Boolean> inspect(Probe probe, Silence silence) {
         return silence.isOver()
                 ? Mono.empty()
                 : inspector
                         .isActive(
-                                other,
-                                Objects.requireNonNull(silence.pendingCalls().connection()),
-                                silence.length() - 1)
-                        .filter(works -> works)
-                        .doOnNext(works -> silence.excuse());
+                                probe, Objects.requireNonNull(silence.pendingCalls.connection()), silence.length() - 1)
+                        .filter(isActive -> isActive)
+                        .doOnNext(isActive -> silence.markActive());
     }
 }

@@ -17,5 +17,5 @@ public interface SessionInspector {
      *
      * @param silentSeconds the time for which the connection has made no progress
      */
-    Mono<Boolean> isActive(Probe other, PhysicalConnection silent, long silentSeconds);
+    Mono<Boolean> isActive(Probe probe, PhysicalConnection silent, long silentSeconds);
 }

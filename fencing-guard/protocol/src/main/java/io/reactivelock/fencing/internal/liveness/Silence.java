@@ -1,9 +1,7 @@
 package io.reactivelock.fencing.internal.liveness;
 
 import io.reactivelock.fencing.internal.session.PendingCalls;
-import io.reactivelock.sql.internal.drivers.DriverSocket;
 import java.time.Duration;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,28 +11,28 @@ import org.jspecify.annotations.Nullable;
 final class Silence {
 
     /** The length from which the operating system is asked. Most calls end sooner, and cost nothing. */
-    private static final int LONG = 5;
+    private static final int LONG_TICKS = 5;
 
     /** The longest time between two questions to the server. It leaves time for an answer before the warning. */
-    private static final int TO_ASK = 45;
+    private static final int MAX_PROBE_INTERVAL = 45;
 
     /** The limit after the loss of the lease, whose statement is being cancelled anyway. */
-    private static final int AFTER_LOSS = 15;
+    private static final int LIMIT_AFTER_LEASE_LOSS = 15;
 
     /** The number of repeats without an answer that prove a connection dead. */
-    private static final int REPEATS = 7;
+    private static final int RETRANSMISSIONS = 7;
 
     /** The time that those repeats take on a fast network. A system that repeats faster gets no less time. */
-    private static final int REPEATS_TAKE = 25;
+    private static final int RETRANSMISSION_TICKS = 25;
 
-    private final PendingCalls pendingCalls;
-    private final PendingCalls.Glance start;
+    final PendingCalls pendingCalls;
+    private final PendingCalls.Snapshot start;
     private final long limit;
 
     // Guarded by this
     private long length;
-    private long sinceLife;
-    private long sinceQuestion;
+    private long sinceActivity;
+    private long sinceProbe;
     private boolean isLeaseLost;
     private int unanswered;
 
@@ -43,7 +41,7 @@ final class Silence {
     // Only a tick uses this
     private Runnable restore = () -> {};
 
-    private Silence(PendingCalls pendingCalls, PendingCalls.Glance start, Duration limit) {
+    private Silence(PendingCalls pendingCalls, PendingCalls.Snapshot start, Duration limit) {
         this.pendingCalls = pendingCalls;
         this.start = start;
         this.limit = limit.isZero()
@@ -53,21 +51,13 @@ final class Silence {
 
     /** Returns the silence that begins now, or null if no call waits for the server. */
     static @Nullable Silence of(PendingCalls pendingCalls, Duration limit) {
-        PendingCalls.Glance now = pendingCalls.glance();
+        PendingCalls.Snapshot now = pendingCalls.snapshot();
         return now.needsServer() ? new Silence(pendingCalls, now, limit) : null;
-    }
-
-    PendingCalls pendingCalls() {
-        return pendingCalls;
-    }
-
-    Optional<DriverSocket> socket() {
-        return pendingCalls.socket();
     }
 
     /** Looks whether the calls have moved. Only a tick may look, because a socket samples its traffic between looks. */
     boolean hasEnded() {
-        isOver = !pendingCalls.glance().equals(start);
+        isOver = !pendingCalls.snapshot().equals(start);
         return isOver;
     }
 
@@ -83,14 +73,14 @@ final class Silence {
         synchronized (this) {
             if (isLostNow && !isLeaseLost) {
                 isLeaseLost = true;
-                sinceLife = 0;
+                sinceActivity = 0;
             }
-            sinceLife++;
-            sinceQuestion++;
-            hasBecomeLong = ++length == LONG;
+            sinceActivity++;
+            sinceProbe++;
+            hasBecomeLong = ++length == LONG_TICKS;
         }
         if (hasBecomeLong) {
-            socket().ifPresent(socket -> restore = socket.keepAlive());
+            pendingCalls.socket().ifPresent(socket -> restore = socket.keepAlive());
         }
     }
 
@@ -104,11 +94,11 @@ final class Silence {
     }
 
     synchronized boolean isLong() {
-        return length >= LONG;
+        return length >= LONG_TICKS;
     }
 
-    synchronized long sinceLife() {
-        return sinceLife;
+    synchronized long sinceActivity() {
+        return sinceActivity;
     }
 
     synchronized boolean isLeaseLost() {
@@ -117,28 +107,28 @@ final class Silence {
 
     /** The first tick comes up to a second after the start of a call, so it does not count. */
     synchronized boolean isAtLimit() {
-        return sinceLife > patience();
+        return sinceActivity > effectiveLimit();
     }
 
-    private long patience() {
-        return isLeaseLost ? Math.min(limit, AFTER_LOSS) : limit;
+    private long effectiveLimit() {
+        return isLeaseLost ? Math.min(limit, LIMIT_AFTER_LEASE_LOSS) : limit;
     }
 
     /** Tells whether the server must be asked now, so that a failed question can be repeated before the limit. */
-    synchronized boolean needsQuestion() {
-        return sinceQuestion > Math.min(TO_ASK, patience() / 3);
+    synchronized boolean needsProbe() {
+        return sinceProbe > Math.min(MAX_PROBE_INTERVAL, effectiveLimit() / 3);
     }
 
-    synchronized void asked() {
-        sinceQuestion = 0;
+    synchronized void markProbed() {
+        sinceProbe = 0;
     }
 
     /** Notes that the server has shown the session at work. */
-    synchronized void excuse() {
-        sinceLife = 0;
+    synchronized void markActive() {
+        sinceActivity = 0;
     }
 
-    synchronized boolean missesPackets() {
+    synchronized boolean hasUnacknowledgedPackets() {
         return unanswered > 0;
     }
 
@@ -148,7 +138,7 @@ final class Silence {
      * @param packets the repeats or keep-alives in a row that the peer has not answered
      */
     synchronized boolean isProvenDead(int packets) {
-        boolean isDead = Math.min(unanswered, packets) >= REPEATS && length >= REPEATS_TAKE;
+        boolean isDead = Math.min(unanswered, packets) >= RETRANSMISSIONS && length >= RETRANSMISSION_TICKS;
         unanswered = packets;
         return isDead;
     }

@@ -26,14 +26,14 @@ public final class PendingCalls {
     private final Consumer<PendingCalls> onBusy;
     private final Consumer<PendingCalls> onIdle;
 
-    private volatile BooleanSupplier isLost = () -> false;
+    private volatile BooleanSupplier leaseLostCheck = () -> false;
     private volatile boolean isGivenUp;
 
     // Guarded by this
     private final List<Call> open = new ArrayList<>(2);
 
     /** Counts ended calls, so that the detector does not take a series of short calls for one long wait. */
-    private long moves;
+    private long endedCalls;
 
     private long lastEndNanos;
 
@@ -76,7 +76,7 @@ public final class PendingCalls {
     }
 
     /** The state of the calls at one moment. Two glances are equal if nothing has moved between them. */
-    public record Glance(boolean needsServer, long moves, long progress) {}
+    public record Snapshot(boolean needsServer, long endedCalls, long progress) {}
 
     public synchronized void begin(Call call) {
         open.add(call);
@@ -86,7 +86,7 @@ public final class PendingCalls {
     }
 
     public synchronized void end(Call call) {
-        moves++;
+        endedCalls++;
         lastEndNanos = now();
         if (open.remove(call) && open.isEmpty()) {
             onIdle.accept(this);
@@ -104,8 +104,8 @@ public final class PendingCalls {
     }
 
     /** Tells whether a call has ended within the last milliseconds. */
-    public synchronized boolean hasMovedWithin(long millis) {
-        return moves > 0 && now() - lastEndNanos < TimeUnit.MILLISECONDS.toNanos(millis);
+    public synchronized boolean hasCallEndedWithin(long millis) {
+        return endedCalls > 0 && now() - lastEndNanos < TimeUnit.MILLISECONDS.toNanos(millis);
     }
 
     private static long now() {
@@ -114,7 +114,7 @@ public final class PendingCalls {
 
     /** Sets the test for a lost lease, whose thread then waits only briefly for a server that does not answer. */
     public void setLeaseLostCheck(BooleanSupplier isLeaseLost) {
-        isLost = isLeaseLost;
+        leaseLostCheck = isLeaseLost;
     }
 
     /** Tells whether the detector has ended the connection. */
@@ -123,20 +123,20 @@ public final class PendingCalls {
     }
 
     /** The calls are asked outside the monitor, because they read the state of drivers and threads. */
-    public Glance glance() {
+    public Snapshot snapshot() {
         List<Call> calls;
         long ended;
         synchronized (this) {
             calls = List.copyOf(open);
-            ended = moves;
+            ended = endedCalls;
         }
         if (isGivenUp
                 || calls.stream().noneMatch(Call::needsServer)
                 || calls.stream().anyMatch(Call::holdsUp)) {
-            return new Glance(false, ended, 0);
+            return new Snapshot(false, ended, 0);
         }
         long traffic = socket().map(DriverSocket::traffic).orElse(0L);
-        return new Glance(
+        return new Snapshot(
                 true, ended, traffic + calls.stream().mapToLong(Call::progress).sum());
     }
 
@@ -150,16 +150,16 @@ public final class PendingCalls {
     }
 
     public boolean isLeaseLost() {
-        return isLost.getAsBoolean();
+        return leaseLostCheck.getAsBoolean();
     }
 
     /**
      * Fails the calls and returns true, unless one has ended since a glance. The monitor keeps a call from ending
      * during the cut, because its connection could otherwise serve another borrower by then.
      */
-    public boolean giveUp(Glance since) {
+    public boolean giveUp(Snapshot since) {
         synchronized (this) {
-            if (isGivenUp || moves != since.moves()) {
+            if (isGivenUp || endedCalls != since.endedCalls()) {
                 return false;
             }
             isGivenUp = true;

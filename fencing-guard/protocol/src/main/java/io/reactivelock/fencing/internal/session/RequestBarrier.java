@@ -28,7 +28,7 @@ public final class RequestBarrier {
     private final PendingCalls pendingCalls;
     private final boolean needsTransaction;
     private final Sinks.Empty<Void> revocation = Sinks.unsafe().empty();
-    private final Sinks.Empty<Void> quiet = Sinks.unsafe().empty();
+    private final Sinks.Empty<Void> drained = Sinks.unsafe().empty();
     private final List<Request> running = new ArrayList<>(2);
     private volatile boolean isRevoked;
     private volatile boolean hasFailedRequest;
@@ -36,8 +36,8 @@ public final class RequestBarrier {
     /** The work's attempt to end its transaction. It prevents the commit, even if the work has caught the error. */
     private volatile @Nullable FencingGuardException misuse;
 
-    private volatile Function<Throwable, Mono<Throwable>> explanation = Mono::just;
-    private volatile Predicate<String> isEnding = sql -> false;
+    private volatile Function<Throwable, Mono<Throwable>> errorTranslator = Mono::just;
+    private volatile Predicate<String> isRejectedSql = sql -> false;
     private volatile BooleanSupplier isCancelled = () -> false;
 
     /**
@@ -89,7 +89,7 @@ public final class RequestBarrier {
             }
             // The commit or the rollback continues on this thread, so the signal comes outside the monitor.
             if (wasLast) {
-                quiet.tryEmitEmpty();
+                drained.tryEmitEmpty();
             }
         }
     }
@@ -97,13 +97,13 @@ public final class RequestBarrier {
     /**
      * Admits a request.
      *
-     * @param whole the request that this one is a part of, which may still finish after the end of the work
+     * @param parent the request that this one is a part of, which may still finish after the end of the work
      * @throws FencingGuardException if the work or its transaction has ended
      */
-    public Request admit(@Nullable Request whole) {
+    public Request admit(@Nullable Request parent) {
         boolean isLate;
         synchronized (this) {
-            isLate = isRevoked && (whole == null || whole.hasEnded);
+            isLate = isRevoked && (parent == null || parent.hasEnded);
             // after a COMMIT in the work's own SQL, the next statement would commit without a check
             if (!isLate
                     && (!running.isEmpty() || !needsTransaction || session.state() != SqlSession.State.AUTO_COMMIT)) {
@@ -112,7 +112,7 @@ public final class RequestBarrier {
         }
         throw isLate
                 ? late()
-                : misused("the work ended the transaction itself, so its later statements are refused"
+                : recordMisuse("the work ended the transaction itself, so its later statements are refused"
                         + "; leave COMMIT and ROLLBACK to the guard");
     }
 
@@ -136,19 +136,19 @@ public final class RequestBarrier {
     public FencingGuardException reject(String method) {
         return isRevoked
                 ? late()
-                : misused(method + "() would have ended the transaction, which only the guard may do"
+                : recordMisuse(method + "() would have ended the transaction, which only the guard may do"
                         + "; complete the work to commit, or fail it to roll back");
     }
 
     /** Sets the test of {@link #inspect}. */
-    public void refuseTexts(Predicate<String> endsTransaction) {
-        isEnding = endsTransaction;
+    public void rejectSqlIf(Predicate<String> endsTransaction) {
+        isRejectedSql = endsTransaction;
     }
 
     /** Throws for the text of a statement that would end the transaction, if this gate refuses such texts. */
     public void inspect(String sql) {
-        if (isEnding.test(sql)) {
-            throw misused("the statement would have ended the transaction, which only the guard may do"
+        if (isRejectedSql.test(sql)) {
+            throw recordMisuse("the statement would have ended the transaction, which only the guard may do"
                     + "; complete the work to commit, or fail it to roll back");
         }
     }
@@ -169,7 +169,7 @@ public final class RequestBarrier {
         return new FencingGuardException(Kind.PERMANENT, message, null);
     }
 
-    private FencingGuardException misused(String reason) {
+    private FencingGuardException recordMisuse(String reason) {
         FencingGuardException error = FailureReason.TRANSACTION_ENDED_BY_WORK.attachTo(
                 new FencingGuardException(Kind.PERMANENT, description + ": " + reason, null));
         misuse = error;
@@ -178,7 +178,7 @@ public final class RequestBarrier {
 
     /** Sets the translation of the errors of the work's requests. It may ask the server. */
     public void explainWith(Function<Throwable, Mono<Throwable>> translation) {
-        explanation = translation;
+        errorTranslator = translation;
     }
 
     /**
@@ -187,7 +187,7 @@ public final class RequestBarrier {
      */
     public Mono<Throwable> failed(Throwable error) {
         hasFailedRequest = true;
-        return explanation.apply(error);
+        return errorTranslator.apply(error);
     }
 
     /** Notes a failure that the subscriber receives as a value. */
@@ -213,13 +213,13 @@ public final class RequestBarrier {
         revocation.asMono().subscribe(null, null, stop);
     }
 
-    /** Admits no more requests, and tells whether all admitted ones have ended. Otherwise {@link #quiet} follows. */
-    public boolean revoke() {
-        boolean isQuiet;
-        List<Runnable> ofAwaited;
+    /** Admits no more requests, and tells whether all admitted ones have ended. Otherwise {@link #drained} follows. */
+    public Mono<Void> closeNow() {
+        boolean isDrained;
+        List<Runnable> callbacks;
         synchronized (this) {
-            isQuiet = running.isEmpty();
-            ofAwaited = isQuiet || isRevoked
+            isDrained = running.isEmpty();
+            callbacks = isDrained || isRevoked
                     ? List.of()
                     : running.stream()
                             .flatMap(request -> Stream.ofNullable(request.whenAwaited))
@@ -227,22 +227,13 @@ public final class RequestBarrier {
             isRevoked = true;
         }
         revocation.tryEmitEmpty();
-        ofAwaited.forEach(Runnable::run);
-        return isQuiet;
-    }
-
-    public Mono<Void> quiet() {
-        return quiet.asMono();
+        callbacks.forEach(Runnable::run);
+        return isDrained ? Mono.empty() : drained.asMono();
     }
 
     /** Revokes the gate, and completes after its last request. */
     public Mono<Void> close() {
         return Mono.defer(this::closeNow);
-    }
-
-    /** Revokes the gate at once, and returns the wait for its last request. */
-    public Mono<Void> closeNow() {
-        return revoke() ? Mono.empty() : quiet();
     }
 
     /** Returns the reason for which the transaction must not commit, if the work has given one. */

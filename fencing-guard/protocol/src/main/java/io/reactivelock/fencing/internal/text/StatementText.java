@@ -39,10 +39,10 @@ public final class StatementText {
     private static final Pattern LAST_COMMIT = Pattern.compile(";\\s*+commit[\\s;]*+$", FLAGS);
     private static final Pattern TO_SAVEPOINT = Pattern.compile("\\s++(?:(?:work|transaction)\\s++)?to\\b", FLAGS);
 
-    private static final String OWN_PREFIX = "fencing_guard";
+    private static final String GUARD_PREFIX = "fencing_guard";
 
     /** The place before the name of one of the guard's tables or routines. */
-    private static final Pattern OWN_NAME = Pattern.compile(
+    private static final Pattern GUARD_NAME = Pattern.compile(
             "(?<=\\b(?:FROM|UPDATE|INTO|ONLY) )(?=fencing_guard(?:_operation)?\\b)|(?<![\\w.@])(?=fencing_guard3?_\\w++\\()");
 
     private StatementText() {}
@@ -94,15 +94,15 @@ public final class StatementText {
 
     /** Puts a schema before each of the guard's names. A user's literal stays as it is, because the code lacks it. */
     public static String qualified(String sql, String code, String schema) {
-        int at = code.indexOf(OWN_PREFIX);
+        int at = code.indexOf(GUARD_PREFIX);
         if (at < 0) {
             return sql;
         }
         StringBuilder qualified = new StringBuilder(sql.length() + 2 * schema.length());
-        Matcher name = OWN_NAME.matcher(code).useTransparentBounds(true);
+        Matcher name = GUARD_NAME.matcher(code).useTransparentBounds(true);
         int copied = 0;
         // A search with the pattern would look behind each character of the text.
-        for (; at >= 0; at = code.indexOf(OWN_PREFIX, at + 1)) {
+        for (; at >= 0; at = code.indexOf(GUARD_PREFIX, at + 1)) {
             if (name.region(at, code.length()).lookingAt()) {
                 qualified.append(sql, copied, at).append(schema).append('.');
                 copied = at;

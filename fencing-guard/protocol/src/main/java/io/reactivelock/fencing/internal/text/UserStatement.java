@@ -71,19 +71,14 @@ public record UserStatement(
     }
 
     public UserStatement askingForCounts() {
-        return new UserStatement(
-                weight,
-                kinds,
-                boundary,
-                hasOpenWork,
-                worksAfterEnd,
-                rollsBackAutoCommitWrite,
-                true,
-                isSeveral,
-                setsRepeatableRead);
+        return with(true, setsRepeatableRead);
     }
 
     public UserStatement settingLevel(boolean isRepeatableRead) {
+        return with(asksForCounts, isRepeatableRead);
+    }
+
+    private UserStatement with(boolean asksForCounts, @Nullable Boolean isRepeatableRead) {
         return new UserStatement(
                 weight,
                 kinds,

@@ -20,11 +20,11 @@ class RequestBarrierTest {
                 RequestBarrier.class.getClassLoader(),
                 new Class<?>[] {SqlSession.class},
                 (self, method, values) -> null);
-        RequestBarrier gate =
+        RequestBarrier barrier =
                 new RequestBarrier("write to resource 'order:7'", unused, PendingCalls.unmonitored(), false);
-        gate.revoke();
+        barrier.close().block();
 
-        assertThatExceptionOfType(FencingGuardException.class).isThrownBy(() -> gate.admit(null));
+        assertThatExceptionOfType(FencingGuardException.class).isThrownBy(() -> barrier.admit(null));
 
         assertThat(log.getErrContent()).contains("WARN", "order:7", "the work has ended");
     }

@@ -12,8 +12,8 @@ import reactor.util.Loggers;
  * The requests that stop the running statement of a transaction that will roll back. Otherwise the statement would keep
  * its locks, or its place in a lock's queue. A request can overtake its statement, so it is repeated. (T4)
  */
-final class Interrupts {
-    private static final Logger LOG = Loggers.getLogger(Interrupts.class);
+final class StatementCanceller {
+    private static final Logger LOG = Loggers.getLogger(StatementCanceller.class);
 
     /** The time for a statement to finish by itself. Most do, and an interrupt needs a new connection. */
     private static final Duration INTERVAL = Duration.ofMillis(50);
@@ -24,7 +24,7 @@ final class Interrupts {
     private @Nullable Mono<Void> requests;
     private boolean hasEnded;
 
-    Interrupts(MonitoredSession<?> monitored) {
+    StatementCanceller(MonitoredSession<?> monitored) {
         this.monitored = monitored;
     }
 

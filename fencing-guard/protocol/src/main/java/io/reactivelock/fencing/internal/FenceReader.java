@@ -6,34 +6,40 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The search for a later holder, which explains why an application's transaction has failed. It locks nothing. */
-record Successors(SortedMap<String, FencingToken> tokens) {
+record FenceReader(MonitoredSession<?> session, Function<String, FenceCall> highestToken) {
 
-    /**
-     * Fails unless each token is the highest of its resource.
-     *
-     * @param highest asks for the highest token of a resource
-     */
-    Mono<Void> compare(Function<String, Mono<Reply>> highest) {
+    /** Fails unless the fence of each resource has exactly the given token. */
+    Mono<Void> requireCurrent(SortedMap<String, FencingToken> tokens) {
         return Flux.fromIterable(tokens.entrySet())
-                .concatMap(one -> highest.apply(one.getKey())
-                        .doOnNext(reply -> requireHighest(one.getKey(), one.getValue(), reply.text())))
+                .concatMap(entry -> session.row(highestToken.apply(entry.getKey()))
+                        .doOnNext(reply -> requireHighest(entry.getKey(), entry.getValue(), reply.text())))
                 .then();
     }
 
-    /** Tells whether the reply about a fence shows this very token. */
-    static boolean isOwn(FencingToken own, String reply) {
-        return OperatorCalls.token(reply)
-                .filter(highest ->
-                        highest.value() == own.value() && highest.holder().equals(own.holder()))
-                .isPresent();
+    /** Emits those of the tokens whose fence has another token, or none. */
+    Mono<SortedMap<String, FencingToken>> missing(SortedMap<String, FencingToken> tokens) {
+        SortedMap<String, FencingToken> missing = new TreeMap<>();
+        return Flux.fromIterable(tokens.entrySet())
+                .concatMap(entry -> session.row(highestToken.apply(entry.getKey()))
+                        .filter(reply -> !isOwn(entry.getValue(), reply.text()))
+                        .doOnNext(other -> missing.put(entry.getKey(), entry.getValue())))
+                .then(Mono.just(missing));
+    }
+
+    private static boolean isOwn(FencingToken own, String reply) {
+        FencingToken highest = OperatorCalls.token(reply).orElse(null);
+        return highest != null
+                && highest.value() == own.value()
+                && highest.holder().equals(own.holder());
     }
 
     private static void requireHighest(String resource, FencingToken own, String reply) {
