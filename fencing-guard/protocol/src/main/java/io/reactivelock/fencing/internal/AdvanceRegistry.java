@@ -11,15 +11,16 @@ import org.jspecify.annotations.Nullable;
 import reactor.util.context.ContextView;
 
 /**
- * All that this process knows about the advances of tokens. An instance stands for one database. {@link KnownTokens}
- * keeps the facts, because work under one lease can write through any pool. Thread-safe. (E2, E23)
+ * Remembers which tokens this process has fenced and advanced in one database. {@link SqlGuard} and the JDBC wrapper
+ * record these facts, and fenced connections read them to decide what to check. The facts are attached to the token
+ * through {@link KnownTokens}, because work under one lease can write through any pool. Thread-safe. (E2, E23)
  *
  * <pre>
  * a token's record says       so that                                            without that fact
  * --------------------------  -------------------------------------------------  ------------------------------
  * a guard has fenced it here  this database checks the writes under its lease    the next row applies
  * a guard has fenced it       every other fenced pool advances and checks it     the lease is not a fenced one
- * it has advanced in a place  a JDBC connection there skips the advance          the connection advances
+ * it has advanced in a table  a JDBC connection there skips the advance          the connection advances
  * it has advanced anywhere    a JDBC connection first asks if its fence has it   the connection advances
  * </pre>
  *
@@ -27,21 +28,26 @@ import reactor.util.context.ContextView;
  */
 public final class AdvanceRegistry<G> {
 
-    /** The pools whose fence a grant can advance. Only the lease of that grant knows whether it has. */
+    /** The pools whose fence a lock backend can advance together with the grant of a lease. */
     private static final Set<Object> POOLS = Collections.newSetFromMap(new WeakHashMap<>());
 
     /** The fact that the grant has advanced the fence of one of the pools. */
     private static final Object WITH_GRANT = new Object();
 
-    /** It keeps the guard alive, because an application can drop a guard while the lease goes on. */
+    /** The fact that a guard has fenced the token. It keeps the guard reachable, which the application may drop. */
     private record Fenced(AdvanceRegistry<?> database, Object guard, FencingGuardOptions options) {}
 
-    /** One table of fences. The name tells the targets and schemas behind one pool apart. */
+    /**
+     * The fact that the token has advanced in one fence table. The name distinguishes the targets and schemas of a
+     * pool.
+     */
     private record FenceTable(AdvanceRegistry<?> database, String name) {}
 
     AdvanceRegistry() {}
 
-    /** Lets the record of a copy last as long as the lease in a Context. */
+    /**
+     * Keeps the facts about a token for as long as its lease in the Context, even if the caller passed an equal copy.
+     */
     static void keepWithLease(FencingToken token, ContextView context) {
         String lock = token.lock();
         if (lock != null) {
@@ -49,7 +55,7 @@ public final class AdvanceRegistry<G> {
         }
     }
 
-    /** Notes that the writes under a token's lease must be checked. The first guard of each database counts. */
+    /** Records that the writes under a token's lease must be checked. The first guard of each database counts. */
     void noteFenced(FencingToken token, G guard, FencingGuardOptions options) {
         if (guardOf(token) == null) {
             KnownTokens.addFact(token, new Fenced(this, guard, options));
@@ -78,7 +84,7 @@ public final class AdvanceRegistry<G> {
         return null;
     }
 
-    /** Notes a committed advance in one place of this database. */
+    /** Records a committed advance. The location identifies the routing target and the schema of the fence table. */
     public void noteAdvanced(FencingToken token, String location) {
         KnownTokens.addFact(token, new FenceTable(this, location));
     }
@@ -87,14 +93,14 @@ public final class AdvanceRegistry<G> {
         return KnownTokens.factsOf(token).contains(new FenceTable(this, location));
     }
 
-    /** Lets {@link #noteGrant} ask about a pool. */
+    /** Registers a pool for {@link #noteGrant}. */
     public static void addPool(Object pool) {
         synchronized (POOLS) {
             POOLS.add(pool);
         }
     }
 
-    /** Notes whether the grant of a lease has advanced the fence of a pool. */
+    /** Records whether the grant of a lease has advanced the fence of a pool. */
     public static void noteGrant(Lease lease) {
         synchronized (POOLS) {
             for (Object pool : POOLS) {
@@ -105,7 +111,7 @@ public final class AdvanceRegistry<G> {
         }
     }
 
-    /** Tells whether a token has advanced through any pool, which may lead to the same database as another one. */
+    /** Returns whether a token has advanced through any pool, which may lead to the same database as another one. */
     public static boolean hasAdvancedAnywhere(FencingToken token) {
         for (Object fact : KnownTokens.factsOf(token)) {
             if (fact instanceof FenceTable || fact.equals(WITH_GRANT)) {

@@ -25,40 +25,49 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * One transaction that an application begins and ends itself under fenced leases, or one of its statements in
- * auto-commit. (E23)
+ * Fences one transaction that the application begins and ends itself, or one of its auto-commit statements, and owns
+ * that transaction's state. The JDBC and R2DBC connection wrappers call it around each request, one step at a time. The
+ * steps continue on the driver's threads, so the state is volatile. (E23)
  *
- * <p>The transaction enters its resources before its first statement, and is checked before each commit. The guard
- * sends only as part of an application's call, never from a timer, and sets no idle limit: the next holder's advance
- * ends an entered transaction that stays open. {@link TransactionFence} has the statements of each database.
+ * <p>The transaction runs the entry check before its first statement, and the commit check before each commit.
+ * {@link TransactionFence} has the SQL of both. The guard sends statements only as part of an application's call, and
+ * sets no idle timeout: the next holder's advance terminates a session whose transaction stays open.
  *
  * <pre>{@code
  * the application          the wrapper calls                             a failure
  * -----------------------  --------------------------------------------  ------------------------------------------
- * sends in auto-commit     beforeAutoCommitStatement, sends, and after                 rolls back the hidden transaction
- * begins                   begin, or open ahead of the first statement   dooms the transaction
- * sends in a transaction   before, sends, and after if it needs that     dooms it: later statements get that error
+ * sends in auto-commit     beforeAutoCommitStatement, the driver, after  rolls back the hidden transaction
+ * begins                   begin, or open ahead of the first statement   marks it rollback-only
+ * sends in a transaction   before, the driver, and after if needed       of a check marks it rollback-only
  * commits                  commit                                        rolls back
  * rolls back or closes     rollBack                                      makes the connection unusable
  * }</pre>
  *
- * <p>{@link #admit} precedes each statement, for the {@linkplain TransactionTurns turns of re-entries}.
+ * <p>{@link #admit} precedes each statement, for the order of nested lock calls.
  *
  * @param <C> the driver's type of a connection
  */
 public final class ApplicationTransaction<C> {
 
+    /**
+     * The idle time after which a commit first validates its session. A driver may notice a terminated session only
+     * when it sends a request, and if that request were the COMMIT, its outcome would be unknown. (W4)
+     */
     private static final long MAX_IDLE_MILLIS = 500;
 
-    /** The remedy for a statement that comes after the end of its lease. */
+    /** The advice in the error for a statement that is sent after its lease has ended. */
     public static final String BOOKKEEPING = "to record a failure or a cancellation, write inside HeldLock.unfenced on"
             + " JDBC, or with contextWrite(R2dbcFencingGuard::unchecked) on R2DBC";
 
     /** A transaction only moves forward through these states, and can skip some. */
     private enum State {
+        /** No statement so far looks like a write. */
         ACTIVE,
+        /** A rollback would discard the application's writes. */
         MAY_HAVE_WRITTEN,
+        /** A check or the connection has failed. Everything except a rollback fails with the same cause. */
         ROLLBACK_ONLY,
+        /** The wrapper has finished with this transaction, whatever its outcome. */
         ENDED
     }
 
@@ -66,8 +75,8 @@ public final class ApplicationTransaction<C> {
     final CallRunner<C> runner;
     final SessionState sessionState;
     final MonitoredSession<C> monitored;
-    private final TransactionFence fence;
     final String description;
+    private final TransactionFence fence;
     private final TransactionTurns turns = new TransactionTurns();
     private @Nullable FailureAnalyzer analyzer;
     private volatile RequestBarrier barrier;
@@ -75,7 +84,7 @@ public final class ApplicationTransaction<C> {
     private volatile State state = State.ACTIVE;
     private volatile @Nullable Throwable rollbackCause;
 
-    /** The Context of the guard's steps. The first step builds it for all, because each change copies a Context. */
+    /** The Context of the guard's steps. It is built once, because each change copies a Context. */
     private volatile @Nullable Context guardContext;
 
     ApplicationTransaction(
@@ -99,12 +108,12 @@ public final class ApplicationTransaction<C> {
         return TimeUnit.NANOSECONDS.toMillis(Schedulers.immediate().now(TimeUnit.NANOSECONDS));
     }
 
-    /** Returns the gate of the application's requests. The commit and the rollback revoke it. */
+    /** Returns the barrier that tracks the application's requests. The commit and the rollback close it. */
     public RequestBarrier barrier() {
         return barrier;
     }
 
-    /** Returns a gate for the requests of one statement, so that {@link #after} can wait for exactly those. */
+    /** Returns a separate barrier for one statement, so that the wrapper can wait for exactly its requests. */
     public RequestBarrier newBarrier(UserStatement statement) {
         RequestBarrier created = new RequestBarrier(description, monitored.session(), monitored.pendingCalls, false);
         created.cancelledIf(chain::isCancelled);
@@ -112,7 +121,10 @@ public final class ApplicationTransaction<C> {
         return created;
     }
 
-    /** Replaces the barrier once its requests have ended. */
+    /**
+     * Waits for the requests of earlier statements and rejects further ones. Call it before SQL that ends the
+     * transaction.
+     */
     public Mono<Void> renewBarrier() {
         return barrier.close().then(Mono.fromRunnable(() -> barrier = newBarrier(UserStatement.NONE)));
     }
@@ -149,42 +161,48 @@ public final class ApplicationTransaction<C> {
         return monitored.session();
     }
 
+    /** Returns whether the connection must be evicted instead of being reused. */
     public boolean isUnusable() {
         return monitored.isUnusable();
     }
 
-    /** Notes that the session could not be restored, so that the guard sends nothing more. */
+    /** Records that the session could not be restored, so that the guard sends nothing more. */
     public void markUnusable() {
         monitored.markUnusable();
     }
 
+    /** Finds the schema of the guard's tables unless it is known. Call it before the first statement under a lease. */
     public Mono<Void> locateSchema() {
         Mono<Void> lookup = runner.fenced.schemas.locate(runner, monitored, sessionState, description);
         return OptionalSteps.isNothing(lookup) ? lookup : guardStep(lookup);
     }
 
+    /**
+     * Emits the tokens to which this database's fences have not advanced. Another pool may lead to the same database,
+     * so only a query can tell. The session must be in auto-commit mode.
+     */
     public Mono<SortedMap<String, FencingToken>> missingTokens(SortedMap<String, FencingToken> tokens) {
         return guardStep(new FenceReader(monitored, fence::highestToken)
                 .missing(tokens)
                 .onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e)));
     }
 
-    /** Returns a name for the fences that this session uses, if the sessions of its pool use different ones. */
+    /** Returns this session's guard schema if the pool leads to several, and otherwise an empty string. */
     public String schemaKey() {
         return runner.fenced.schemas.isAmbiguous() ? String.valueOf(sessionState.schema()) : "";
     }
 
-    /** Advances fences on this connection, for an application that must not borrow a second one. */
+    /** Advances fences on this connection, because borrowing a second one could exhaust the pool. */
     public Mono<Void> advance(SortedMap<String, FencingToken> due) {
         return advanceStep(due, fence.advance(due));
     }
 
-    /** Advances like {@link #advance}, and enters the transaction of the driver's next statement. */
+    /** Advances like {@link #advance}, and runs the entry check for the transaction of the driver's next statement. */
     public Mono<Void> open(SortedMap<String, FencingToken> due) {
         return advanceStep(due, fence.open(due));
     }
 
-    /** Runs the application's begin. A refusal surfaces at the first statement, where frameworks do not wrap it. */
+    /** Begins the transaction. A rejection is deferred to the first statement, where frameworks do not wrap it. */
     public Mono<Void> begin(Mono<Void> driverCall, BeginOptions options) {
         if (options.setsIsolation()) {
             sessionState.choseLevel(options.isolation() == Isolation.REPEATABLE_READ);
@@ -195,14 +213,14 @@ public final class ApplicationTransaction<C> {
                 .doOnSuccess(begun -> lastUse = now());
     }
 
-    /** Precedes the rollback at a close. The application has already got the error of a doomed transaction. */
+    /** Warns if closing the connection discards writes, unless the application has seen an error or has cancelled. */
     public void warnOfOpenWrites() {
         if (state == State.MAY_HAVE_WRITTEN && !isUnusable() && !chain.isCancelled()) {
             warnOfRollbackAtClose(description);
         }
     }
 
-    /** Some pools commit at the close, and a program that relies on that must not lose its writes in silence. */
+    /** Logs that {@code close()} rolls back. Some pools commit at that point, and a program may rely on it. */
     public static void warnOfRollbackAtClose(String description) {
         Loggers.getLogger(ApplicationTransaction.class)
                 .warn(
@@ -211,6 +229,9 @@ public final class ApplicationTransaction<C> {
                         description);
     }
 
+    /**
+     * Runs a step that advances the given tokens, with the same observation and recovery as the guard's own advance.
+     */
     private Mono<Void> advanceStep(SortedMap<String, FencingToken> due, Mono<Void> advance) {
         Mono<Void> reported = advance;
         for (Map.Entry<String, FencingToken> entry : due.entrySet()) {
@@ -233,10 +254,10 @@ public final class ApplicationTransaction<C> {
     }
 
     /**
-     * Admits a statement to the turns of its re-entries. The caller must subscribe at once. A refusal dooms the
-     * transaction, unless that belongs to the code around the turn.
+     * Registers a statement with the nested lock calls that it belongs to, as {@code TransactionTurns} describes. Fails
+     * if such a call has ended, or if the transaction's snapshot is too old. The caller must subscribe at once.
      *
-     * @param sender has the leases of the code that sends the statement
+     * @param sender the Context with the leases of the code that sends the statement
      * @param owner the thread of blocking code, or null if the connection belongs to its borrower
      */
     public Mono<Void> admit(
@@ -259,7 +280,7 @@ public final class ApplicationTransaction<C> {
                 .then(failIfRollbackOnly());
     }
 
-    /** Notes that the transaction may have a snapshot from some moment on. */
+    /** Records that the transaction may have had a snapshot since the given {@link KnownTurns#moment}. */
     public void noteSnapshot(long moment) {
         turns.noteSnapshot(moment);
     }
@@ -270,12 +291,13 @@ public final class ApplicationTransaction<C> {
         }
     }
 
-    /** Lets later turns start, because the transaction has ended. */
+    /** Marks the transaction as ended, and lets nested lock calls start that have waited for it. */
     public void end() {
         moveTo(State.ENDED);
         turns.end();
     }
 
+    /** Tells later nested lock calls if the commit's outcome is unknown, and returns the same error. */
     private Throwable noteIfUnknown(Throwable error) {
         if (error != rollbackCause && analyzer().mayHaveCommitted(error)) {
             turns.noteUnknown(error);
@@ -284,7 +306,8 @@ public final class ApplicationTransaction<C> {
     }
 
     /**
-     * Prepares a statement for a session in auto-commit. After an error, the caller rolls back.
+     * Advances the tokens that are due, and prepares the check of an auto-commit statement. A write usually gets a
+     * hidden transaction, which {@link #after} commits. After an error, the caller must roll back.
      *
      * @param stopAutoCommit tells the driver that several statements belong together, if the database needs that
      */
@@ -304,12 +327,15 @@ public final class ApplicationTransaction<C> {
                 : advanceStep(due, fence.beforeAutoCommitStatement(statement, due, stopAutoCommit));
     }
 
-    /** No transaction can contain such a statement. It changes no row, so a check that ends before it suffices. */
+    /**
+     * Returns whether a statement such as VACUUM cannot run in a transaction. It changes no row, so an earlier check
+     * suffices.
+     */
     private static boolean isMaintenance(UserStatement statement) {
         return statement.isOnly(StatementKind.MAINTENANCE);
     }
 
-    /** Tells whether {@link #after} must follow a statement. */
+    /** Returns whether {@link #after} must follow a statement. */
     public boolean needsStepAfter(UserStatement statement, boolean isAutoCommitStatement) {
         return isAutoCommitStatement
                 ? !statement.isPlain() && !isMaintenance(statement)
@@ -317,15 +343,14 @@ public final class ApplicationTransaction<C> {
     }
 
     /**
-     * Prepares a statement inside this transaction. Only a rollback may follow a refusal of the guard. The caller
-     * must subscribe at once.
+     * Runs the checks that must precede a statement inside this transaction. The caller must subscribe at once.
      *
      * @param isReadOnly whether the application has declared the transaction read-only
      */
     public Mono<Void> before(UserStatement statement, boolean isReadOnly) {
         lastUse = now();
         if (statement.isOnly(StatementKind.ROLLBACK)) {
-            // Even a doomed transaction must be able to roll back, so that it frees its locks.
+            // A rollback-only transaction must still accept ROLLBACK, which frees its locks.
             return Mono.empty();
         }
         if (statement.mayWrite()) {
@@ -337,7 +362,9 @@ public final class ApplicationTransaction<C> {
         return OptionalSteps.then(step, this::failNowIfRollbackOnly);
     }
 
-    /** Completes unless a step of the guard has failed, which may have happened beside the last statement. */
+    /**
+     * Fails with the {@link #rollbackCause} if there is one at subscription. A pipelined check can fail at any time.
+     */
     public Mono<Void> failIfRollbackOnly() {
         return Mono.defer(this::failNowIfRollbackOnly);
     }
@@ -348,8 +375,8 @@ public final class ApplicationTransaction<C> {
     }
 
     /**
-     * Lets the failure of a step doom the transaction. The application's statement need not wait for the step, so the
-     * gate keeps its error for later calls. The step also counts as a request there, so that a commit waits for it.
+     * Runs a step and records its error instead of signalling it, because the application's statement may be pipelined
+     * behind the step. The step counts as a request at the barrier, so that a commit waits for it.
      */
     private Mono<Void> markRollbackOnlyOnError(Mono<Void> step) {
         Mono<Void> explained =
@@ -361,7 +388,10 @@ public final class ApplicationTransaction<C> {
                 .onErrorComplete();
     }
 
-    /** Takes the step after a statement, and emits whether the application has an open transaction afterwards. */
+    /**
+     * Commits or rolls back after a statement where the plain driver would have, and emits whether the application
+     * still has an open transaction.
+     */
     public Mono<Boolean> after(UserStatement statement, boolean hasFailed) {
         if (monitored.isUnusable()) {
             turns.end();
@@ -376,7 +406,7 @@ public final class ApplicationTransaction<C> {
                 .flatMap(action -> switch (action) {
                     case STAY -> {
                         if (statement.ends() && !hasFailed && !statement.needsEntry(false)) {
-                            turns.restart(); // the text has begun the next transaction
+                            turns.restart(); // the SQL has begun the next transaction
                         }
                         yield Mono.just(true);
                     }
@@ -388,18 +418,19 @@ public final class ApplicationTransaction<C> {
                 });
     }
 
-    /** Runs a check that the application asks for. */
+    /** Runs the application's own call of the guard's {@code check} inside this transaction. */
     public Mono<Void> runExplicitCheck(Mono<Void> check) {
         return fence.beforeOwnCheck()
                 .then(check)
                 .onErrorResume(e -> explain(UserStatement.NONE, e).flatMap(Mono::error));
     }
 
-    /** Checks the leases inside a transaction that something else commits next. */
+    /** Runs only the commit check, for a transaction that the caller commits next. */
     public Mono<Void> check() {
         return guardStep(Mono.defer(() -> OptionalSteps.then(runner.dialect().learnVersion(monitored), fence::check)));
     }
 
+    /** Waits for the running requests, runs the commit check and commits. A failure rolls back. */
     public Mono<Void> commit(Mono<Void> driverCommit, Mono<Void> driverRollback) {
         Mono<Void> commit = Mono.defer(() -> {
             Mono<Void> healthy = OptionalSteps.then(barrier.closeNow(), this::failNowIfRollbackOnly);
@@ -420,13 +451,17 @@ public final class ApplicationTransaction<C> {
         return commit.doOnError(this::noteIfUnknown).doOnSuccess(done -> turns.end());
     }
 
-    /** Frameworks translate the driver's exception by its type, so an unknown outcome only adds a marker. (E9) */
+    /** Marks a driver's error whose outcome is unknown. It keeps its type, by which frameworks translate it. (E9) */
     private void markIfUnknown(Throwable error) {
         if (!(error instanceof FencingException) && FencingException.hasUnknownOutcome(translateCommitError(error))) {
             FailureReason.OUTCOME_UNKNOWN.attachTo(error);
         }
     }
 
+    /**
+     * Fails before the commit if the session is gone, for example because the next holder has terminated it. The caller
+     * then knows that nothing was committed, whereas a COMMIT could only report an unknown outcome. (E9)
+     */
     private Mono<Void> requireSession() {
         if (!fence.hasEntered()) {
             return Mono.empty();
@@ -442,6 +477,10 @@ public final class ApplicationTransaction<C> {
                 connected -> connected ? Mono.empty() : analyzer().failClosedSession());
     }
 
+    /**
+     * Emits the error to report for a failed statement. In a rollback-only transaction that is the original cause,
+     * because later errors only describe its effects. A statement that may have committed is never reported as stale.
+     */
     public Mono<Throwable> explain(UserStatement statement, Throwable error) {
         Throwable reason = rollbackCause;
         if (reason != null) {
@@ -462,7 +501,7 @@ public final class ApplicationTransaction<C> {
         return analyzer;
     }
 
-    /** Translates the error of a commit if its connection has ended, so that an unknown outcome shows. */
+    /** Translates a connection failure during a commit into the guard's error, which shows an unknown outcome. */
     public Throwable translateCommitError(Throwable error) {
         Dialect dialect = runner.dialect();
         return !(error instanceof FencingException) && dialect.endsConnection(error)
@@ -470,7 +509,7 @@ public final class ApplicationTransaction<C> {
                 : error;
     }
 
-    /** Revokes the gate, waits for the running requests, and rolls back. After an error, the connection is unusable. */
+    /** Waits for the running requests and rolls back. After an error, the connection is unusable. */
     public Mono<Void> rollBack(Mono<Void> driverCall) {
         sessionState.choseLevel(null);
         Mono<Void> rollBack = monitored
@@ -488,14 +527,14 @@ public final class ApplicationTransaction<C> {
         return chain.hasEnded() ? stale.withAdvice("the lease has ended; " + BOOKKEEPING) : stale;
     }
 
-    /** Gives the guard's statements the leases of the borrower, and reports each error once to the observer. */
+    /** Runs the guard's statements in the Context that has the leases, and reports each error once to the observer. */
     <T> Mono<T> guardStep(Mono<T> step) {
         Mono<T> reported = step.onErrorResume(error -> {
             Mono<T> failed = Mono.error(error);
             return (error == rollbackCause ? failed : chain.guard().observed(failed))
                     .onErrorMap(StaleTokenException.class, this::withAdvice);
         });
-        // The borrower's Context may contain an onErrorContinue, which must not skip a refusal. (G11)
+        // The borrower's Context may contain an onErrorContinue, which must not skip a rejection. (G11)
         Context known = guardContext;
         return known != null
                 ? reported.contextWrite(ignored -> known)

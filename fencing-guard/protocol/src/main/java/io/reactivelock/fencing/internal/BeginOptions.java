@@ -1,9 +1,11 @@
 package io.reactivelock.fencing.internal;
 
 /**
- * The settings with which an application begins a transaction.
+ * The options of an application's {@code beginTransaction} call. The R2DBC wrapper derives them from the
+ * {@code TransactionDefinition}, and {@link TransactionFence#begin} uses them to decide how to combine the begin with
+ * its entry check.
  *
- * @param isPlain whether the driver's begin would only begin, without any setting
+ * @param isPlain whether the driver would send a BEGIN without any option
  */
 public record BeginOptions(boolean isPlain, boolean isReadOnly, Isolation isolation) {
 

@@ -13,13 +13,15 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * The turns in which a guard or a tool writes on a connection of its own. (A19)
+ * Keeps later nested calls of a reentrant lock from starting while the guard writes on a connection of its own. Nested
+ * calls share one token, so the fence cannot order them. Instead, each has a <em>turn</em>, its exclusive use of the
+ * lock. {@link SqlGuard} puts this immutable record into the Context, and {@link CallRunner} applies it. (A19)
  *
- * @param operation the id of a write that happens at most once, whose repeat can settle an unknown outcome
+ * @param operation the id of a write that happens at most once, whose retry can settle an unknown outcome
  */
 record CallTurns(List<TurnState> turns, @Nullable String operation) {
 
-    /** Shows the runner the turns of a call with a token. */
+    /** Adds the turns of a token to the Context of a call, where {@link #in} finds them. */
     static <T> Mono<T> mark(Mono<T> call, FencingToken token, @Nullable String operation, ContextView context) {
         List<TurnState> turns = KnownTurns.of(token, context);
         return turns.isEmpty()
@@ -43,7 +45,7 @@ record CallTurns(List<TurnState> turns, @Nullable String operation) {
         return all.isEmpty() ? null : new CallTurns(all, marked == null ? null : marked.operation);
     }
 
-    /** Surrounds the use of a borrowed connection, which the lender never cancels. */
+    /** Delays later turns until the use of a connection has ended. That use is never cancelled. */
     <T> Mono<T> around(Mono<T> use) {
         TurnWork work = new TurnWork(operation);
         return work.around(turns, use.doOnSuccess(committed -> work.noteCommit()));

@@ -5,8 +5,8 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The times at which a request to stop a statement is repeated. Each request opens a connection, and the statement of a
- * dead connection never reports its end, so the pauses grow.
+ * The exponential backoff between requests to cancel a statement, for {@code StatementCanceller} and the JDBC wrapper.
+ * Each request opens a connection, and a statement on a dead connection never reports its end, so the delays grow.
  */
 public final class CancelBackoff {
 
@@ -15,7 +15,7 @@ public final class CancelBackoff {
 
     private CancelBackoff() {}
 
-    /** Emits after each pause, without an end. A pause begins when the subscriber asks for the next value. */
+    /** Emits endlessly on the parallel scheduler. Each delay begins when the subscriber requests the next value. */
     public static Flux<Long> after(Duration firstDelay) {
         return Flux.range(0, Integer.MAX_VALUE)
                 .concatMap(

@@ -9,7 +9,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The errors and the transactions of one kind of database. */
+/**
+ * Everything that differs between PostgreSQL and MySQL: error codes, transaction control and the reading of SQL. A
+ * dialect knows no driver. {@link SqlPool#dialect} creates it, and all calls of a {@link CallRunner} share it, so it
+ * must be thread-safe. A {@code description} names the operation in error messages.
+ */
 public interface Dialect {
     /** Translates a failure to get a connection. */
     Throwable ofConnecting(String description, Throwable error);
@@ -20,10 +24,10 @@ public interface Dialect {
     /** Translates the error of a user's statement, if it concerns the fence, the transaction or the connection. */
     Throwable translateUserError(String description, Stage stage, Throwable error);
 
-    /** Tells whether a connection must be closed after an error, so that no later borrower gets it. */
+    /** Returns whether a connection must be closed after an error, so that no later borrower gets it. */
     boolean endsConnection(Throwable error);
 
-    /** Tells whether the connection or a reply was lost. */
+    /** Returns whether the connection or a reply was lost. */
     boolean isLost(Throwable error);
 
     /** Runs a call on a borrowed connection in auto-commit, or fails if it has a foreign transaction. */
@@ -36,21 +40,27 @@ public interface Dialect {
      */
     Mono<Void> interrupt(MonitoredSession<?> monitored, boolean isLast);
 
+    /** Returns the query with which dead-connection detection finds out whether a session is active. */
     SessionInspector inspector();
 
-    /** Tells whether a statement found a transaction that the guard did not begin. */
+    /** Returns whether a statement found a transaction that the guard did not begin. */
     boolean isForeignTransaction(Throwable error);
 
-    /** Asks the server for a foreign transaction, for a driver that does not know. Such a transaction never commits. */
+    /**
+     * Runs statements unless the server reports an open transaction, which must never commit. It serves drivers that do
+     * not track the transaction status.
+     */
     <T> Mono<T> unlessInTransaction(MonitoredSession<?> monitored, String description, Mono<T> statements);
 
-    /** Returns the form of a transaction without a fence. After the start of the work, its begin rolls back first. */
+    /**
+     * Returns the plan of a transaction without a fence. If the work has already started, its begin rolls back first.
+     */
     GuardTransaction.Plan unfenced(String description, Isolation level);
 
-    /** Asks for the session's default level. */
+    /** Queries the session's default isolation level. */
     Mono<Isolation> isolation(MonitoredSession<?> monitored);
 
-    /** Tells whether a transaction can get its snapshot with a statement. */
+    /** Returns whether a transaction can get its snapshot with a statement. */
     boolean mayTakeSnapshot(UserStatement statement);
 
     /**
@@ -60,13 +70,16 @@ public interface Dialect {
      */
     Mono<Boolean> keepsSnapshot(MonitoredSession<?> monitored, @Nullable Boolean isRepeatableRead);
 
-    /** Tells whether a user's text plainly ends the open transaction. */
+    /** Returns whether a user's SQL string obviously ends the open transaction. */
     boolean endsTransaction(String sql);
 
-    /** Returns the effects of an application's text, behind those of the earlier texts of its batch. */
+    /** Classifies an application's SQL string, and adds its effects to those of the earlier strings of its batch. */
     UserStatement read(UserStatement earlier, String sql);
 
-    /** Returns a text that no longer asks the server for the previous statement's counts, or null if it has to. */
+    /**
+     * Replaces MySQL's {@code ROW_COUNT()} with {@code rows}. Returns null if the SQL needs a count that cannot be
+     * restored.
+     */
     @Nullable
     String withRowCount(String sql, long rows);
 
@@ -74,25 +87,25 @@ public interface Dialect {
     Mono<String> locate(MonitoredSession<?> monitored);
 
     /**
-     * Learns which routines the schema has, ahead of an entry that no {@link #locate} of this guard may have preceded.
-     * A dialect that can repeat a call after a missing routine need not ask.
+     * Finds out which routines are installed, for an entry check that no {@link #locate} of this dialect has preceded.
+     * A dialect that can retry after a missing routine need not query.
      */
     default Mono<Void> learnVersion(MonitoredSession<?> monitored) {
         return Mono.empty();
     }
 
-    /** Returns a statement of the guard that names the schema of its tables and routines. */
+    /** Qualifies the guard's table and routine names in a statement with a schema. */
     String qualified(String sql, String schema);
 
-    /** Returns a statement as the driver gets it, with its values in the text if it {@link Sql#needsLiterals}. */
+    /** Returns the statement to send, with its values inlined if it {@link Sql#needsLiterals}. */
     default Sql forDriver(Sql statement) {
         return statement;
     }
 
-    /** Tells whether a driver's error means that the session has not found one of the guard's tables or routines. */
+    /** Returns whether a driver's error means that the session has not found one of the guard's tables or routines. */
     boolean lacksGuard(Throwable error);
 
-    /** Reports the sessions that the server says it has ended, if any statement of the guard can end one. */
+    /** Sees each reply to the guard's statements, in order to report the sessions that they have terminated. */
     default void onReply(Reply reply) {}
 
     /** Rolls back, and restores the settings of the session. */
@@ -101,8 +114,9 @@ public interface Dialect {
     /** Signals the error of a call, after deciding whether its connection still leads to the primary. (E18) */
     <T> Mono<T> failed(MonitoredSession<?> monitored, Throwable error);
 
-    /** The first call of a JVM blocks while it reads its SQL from the class path. */
+    /** Creates the fence statements. The first call in a JVM blocks while it reads SQL from the class path. */
     Fences fences(CallRunner<?> runner, LeaseLookup leases);
 
+    /** Creates the statements for the operation ids of {@link SqlOnce}. */
     Operations operations(CallRunner<?> runner);
 }

@@ -14,7 +14,12 @@ import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The search for a later holder, which explains why an application's transaction has failed. It locks nothing. */
+/**
+ * Compares tokens with their fences, without locking anything. The result can be outdated at once, so it never permits
+ * a commit. Transactions use it to fail early, to explain a failure or to skip an advance. Immutable.
+ *
+ * @param highestToken returns the query for the highest token of a resource
+ */
 record FenceReader(MonitoredSession<?> session, Function<String, FenceCall> highestToken) {
 
     /** Fails unless the fence of each resource has exactly the given token. */

@@ -22,8 +22,9 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Picks the leases of a Context that a guard has fenced in one database, as {@link AdvanceRegistry} has recorded them. An
- * application's own writes under these leases must pass the fence too. Thread-safe. (E23)
+ * Selects the leases in a Reactor Context whose tokens a guard has fenced in one database, according to the
+ * {@link AdvanceRegistry}. Fenced pools and {@link GuardTransaction} ask it which leases a transaction must check.
+ * Thread-safe. (E23)
  *
  * @param <C> the driver's type of a connection
  */
@@ -47,6 +48,7 @@ public final class FencedLeases<C> {
         return advances;
     }
 
+    /** Records that a guard has fenced a token, unless nothing checks these leases. */
     void add(SqlGuard<C> guard, String resource, FencingToken token) {
         // A connection derives its resources from the lock names of its leases, so no other resource is recorded.
         if (isUsed && resource.equals(token.lock())) {
@@ -73,12 +75,12 @@ public final class FencedLeases<C> {
         return Objects.requireNonNull(AdvanceRegistry.optionsOf(token));
     }
 
-    /** Tells whether the sessions of the pool use different fences, so that a token can be in only some of them. */
+    /** Returns whether the sessions of the pool use different fences, so that a token can be in only some of them. */
     public boolean hasSeveralSchemas() {
         return schemas.isAmbiguous();
     }
 
-    /** Tells whether this database has a token. */
+    /** Returns whether a guard has fenced the token in this database. */
     public boolean has(FencingToken token) {
         return advances.guardOf(token) != null;
     }
@@ -88,6 +90,7 @@ public final class FencedLeases<C> {
         return in(context, null);
     }
 
+    /** Returns the fenced leases of a Context except that of one resource, or null if none remain. */
     @Nullable
     Chain<C> in(ContextView context, @Nullable String except) {
         if (!isUsed || !context.hasKey(Lease.class) || ConnectionTemplate.isExempt(context)) {
@@ -108,7 +111,7 @@ public final class FencedLeases<C> {
     }
 
     /**
-     * The fenced leases around one borrower of a connection.
+     * The fenced leases, one for each enclosing lock, that the borrower of a connection holds.
      *
      * @param guard the guard that has advanced the first lease
      * @param tokens the tokens in the order of their resources, in which all callers lock the fences (E15)
@@ -119,12 +122,12 @@ public final class FencedLeases<C> {
             return guard.runner.timeouts;
         }
 
-        /** Fails a request for a connection at the silence limit. */
+        /** Fails a connection request that is still waiting at the {@code silenceLimit}. */
         public <T> Mono<T> limit(Mono<T> borrow) {
             return guard.runner.detector().limit(borrow);
         }
 
-        /** Tells whether one of the leases was released or lost. */
+        /** Returns whether one of the leases was released or lost. */
         public boolean hasEnded() {
             return context.stream()
                     .anyMatch(entry -> entry.getValue() instanceof Lease lease
@@ -132,12 +135,12 @@ public final class FencedLeases<C> {
                             && lease.remaining().isZero());
         }
 
-        /** Tells whether the work under one of the leases was cancelled by its subscriber. */
+        /** Returns whether the work under one of the leases was cancelled by its subscriber. */
         boolean isCancelled() {
             return tokens.values().stream().anyMatch(CancelledWork::isRecorded);
         }
 
-        /** Returns the turns of a Context that belong to these leases. */
+        /** Returns the nested lock calls in a Context that belong to these leases. */
         List<TurnState> turnsIn(ContextView of) {
             List<TurnState> turns = KnownTurns.in(of);
             return turns.isEmpty()
@@ -147,7 +150,7 @@ public final class FencedLeases<C> {
                             .toList();
         }
 
-        /** Returns the next transaction on a connection. */
+        /** Creates a transaction under these leases on an application's connection. Sends nothing. */
         public ApplicationTransaction<C> on(C connection, SessionState sessionState) {
             String description = "transaction under lock '" + excerpt(tokens.firstKey()) + "'";
             MonitoredSession<C> monitored = guard.runner.ofApplication(connection, sessionState);

@@ -11,7 +11,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The guard's calls in one kind of database. {@code R2dbcFencingGuard} describes them. Invalid arguments throw. */
+/**
+ * The database-specific implementation of the guard's methods, which {@code R2dbcFencingGuard} documents. A fence is
+ * the row with a resource's highest token. {@link SqlGuard} calls this interface from any thread. Invalid arguments
+ * throw at once, and nothing is sent before a subscription.
+ */
 public interface Fences {
     /** A call that waits for a fence, with its description for error messages. */
     record Call<T>(String description, Mono<T> result) {}
@@ -20,12 +24,16 @@ public interface Fences {
 
     Mono<Void> verifySchema();
 
+    /** Makes a table reject unchecked writes. {@code resource} is the SQL expression for a row's resource. */
     Mono<Void> enforce(String table, String resource);
 
+    /** Undoes {@link #enforce}. */
     Mono<Void> lift(String table);
 
+    /** Adds the columns with which each row of a table carries its own fence. */
     Mono<Void> fenceRows(RowFence rows);
 
+    /** Raises a fence to a token, so that transactions with lower tokens can no longer commit. */
     Call<Void> advance(String resource, FencingToken token);
 
     /**
@@ -38,31 +46,33 @@ public interface Fences {
     Mono<Void> advance(RowFence rows, String key, FencingToken token);
 
     /**
-     * Starts to end an earlier holder's session that has stopped in the middle of a request or a reply, if the error is a
-     * lock timeout. Only a database whose own limits miss that state needs this.
+     * After a lock timeout, starts to terminate an earlier holder's session that is stuck in the middle of a request or
+     * a reply. Only a database whose own timeouts miss that state needs this.
      */
     default void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {}
 
+    /** Makes a resource reject all tokens up to a value. */
     Call<Boolean> fenceOff(String resource, long upTo);
 
-    /** Emits the token and its holder as {@code token@holder}, or an empty text. */
+    /** Emits the token and its holder as {@code token@holder}, or an empty string. */
     Mono<String> highestToken(String resource);
 
+    /** Checks a token inside a caller's transaction. */
     Mono<Void> check(MonitoredSession<?> session, String resource, FencingToken token);
 
     Mono<Void> check(MonitoredSession<?> session, Map<String, FencingToken> tokens);
 
-    /** Returns the form of a guarded transaction, which records the operation unless it is null. */
+    /** Returns the plan of a guarded transaction, which records the operation id unless it is null. */
     GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation);
 
     /**
-     * Extends a write by the other leases of its chain, whose tokens are advanced. The transaction enters their
-     * resources, and locks none of their fences, because it would then wait for the holder's own writes. (E23)
+     * Adds the checks of the enclosing leases, whose tokens have already advanced, to a write. The entry check locks
+     * none of their fences, because it would then wait for the holder's own writes. (E23)
      */
     GuardTransaction.Plan entering(
             GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others);
 
-    /** Returns the forms of guarded transactions that also advance the fence, or null if a separate advance is due. */
+    /** Returns the plans of guarded transactions that also advance the fence, or null if a separate advance is due. */
     @Nullable
     BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites();
 
@@ -73,8 +83,10 @@ public interface Fences {
             SortedMap<String, FencingToken> tokens,
             SessionState sessionState);
 
+    /** Throws unless {@code update} can fence this statement. */
     void requireWrite(String sql);
 
+    /** Combines a user's statement with the check of its token. */
     Update update(String resource, FencingToken token, String sql);
 
     Update update(RowFence rows, String key, FencingToken token, String sql);

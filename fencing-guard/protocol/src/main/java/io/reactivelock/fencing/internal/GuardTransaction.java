@@ -23,7 +23,10 @@ import reactor.core.publisher.Signal;
 import reactor.util.context.Context;
 
 /**
- * One transaction of the guard, from its first statement to its last. {@link CallRunner} has the table of outcomes.
+ * A transaction that the guard begins and commits itself, around a user's callback, the <em>work</em>.
+ * {@link CallRunner} creates one for each attempt, and lists the outcomes. The dialect supplies the SQL as a
+ * {@link Plan}. The steps run one after another on the threads of the driver and the work; only a cancellation arrives
+ * concurrently.
  *
  * @param <C> the driver's type of a connection
  */
@@ -81,14 +84,14 @@ public final class GuardTransaction<C> {
         this.canceller = new StatementCanceller(monitored);
     }
 
-    /** Runs work to its end, because a cancel after its first value would skip its remaining statements. */
+    /** Runs work to completion and emits its first value. Cancelling after that value would skip later statements. */
     public static <C, T> Mono<T> firstValue(C connection, Function<? super C, ? extends Publisher<? extends T>> work) {
         return Flux.<T>defer(() -> start(connection, work)).reduce((first, later) -> first);
     }
 
     /**
-     * Calls the work and turns anything it throws into an error signal. Reactor would rethrow an {@code Error} and leave
-     * the transaction open. {@code hide()} keeps operators from unwrapping the signal and throwing it again.
+     * Calls the work and turns anything it throws into an error signal. Reactor would rethrow an {@code Error} and
+     * leave the transaction open. {@code hide()} keeps operators from unwrapping the signal and throwing it again.
      */
     public static <C, T> Flux<T> start(C connection, Function<? super C, ? extends Publisher<? extends T>> work) {
         try {
@@ -107,7 +110,7 @@ public final class GuardTransaction<C> {
         return context;
     }
 
-    /** Sets the start of the keep-alives, which end with the work. */
+    /** Sets how to start the keep-alive statements, which run for the duration of the work. */
     public void keepAliveDuringWork(Supplier<Disposable> value) {
         keepAlive = value;
     }
@@ -122,7 +125,7 @@ public final class GuardTransaction<C> {
         translatesConnectionLoss = true;
     }
 
-    /** Tells whether a user's work has had the connection, and so could have ended the transaction. */
+    /** Returns whether a user's work has had the connection, and so could have ended the transaction. */
     public boolean hasStartedWork() {
         return barrier != null;
     }
@@ -132,12 +135,12 @@ public final class GuardTransaction<C> {
         return current != null && !current.isRevoked();
     }
 
-    /** Lets the work's statements fail before they are sent, if their text shows that they end the transaction. */
+    /** Rejects the work's COMMIT and ROLLBACK statements before they are sent. */
     void rejectTransactionControl() {
         rejectsTransactionControl = true;
     }
 
-    /** Notes whether each lock wait of this transaction lasts exactly the guard's lock timeout. */
+    /** Records whether each lock wait of this transaction lasts exactly the guard's lock timeout. */
     public void hasLockTimeout(boolean value) {
         hasLockTimeout = value;
     }
@@ -146,7 +149,7 @@ public final class GuardTransaction<C> {
         return hasLockTimeout;
     }
 
-    /** Sets a statement that leaves in the round trip of the commit. Its failure must abort the transaction. */
+    /** Sets a statement that is pipelined before the COMMIT. Its failure must abort the transaction. */
     public void sendWithCommit(Sql statement) {
         statementBeforeCommit = statement;
     }
@@ -174,8 +177,8 @@ public final class GuardTransaction<C> {
     }
 
     /**
-     * Runs the guard's own statements during the work. They count at the gate, so that the transaction ends only after
-     * them. The cache keeps a cancel away, which would leave their request open there.
+     * Runs the guard's own statements during the work. They count at the barrier, so that the transaction ends only
+     * after them. {@code cache()} shields them from a cancellation, which would leave their request open.
      */
     <T> Mono<T> duringWork(Mono<T> statements) {
         return Mono.defer(() -> {
@@ -184,11 +187,12 @@ public final class GuardTransaction<C> {
         });
     }
 
+    /** Begins, runs the body unless the plan skips it, and commits. Any error rolls back. */
     <T> Mono<T> run(Function<GuardTransaction<C>, Mono<T>> body) {
         monitored.cancellation().subscribe(null, cancelled -> canceller.start());
         return Mono.defer(() -> plan.open().apply(this))
                 .onErrorMap(e -> dialect.translateGuardError(plan.description(), Stage.OPEN, e))
-                // A failed begin can repeat on another connection. The work must not run twice. (A13)
+                // A failed begin can be retried on another connection. The work must not run twice. (A13)
                 .doOnNext(shouldRun -> monitored.forbidRetry())
                 .flatMap(shouldRun -> shouldRun ? body.apply(this) : Mono.empty())
                 .singleOptional()
@@ -196,7 +200,7 @@ public final class GuardTransaction<C> {
                 .onErrorResume(this::rollBack);
     }
 
-    /** Runs a user's work on a handle that ends with the work. Signals after the last request of that handle. */
+    /** Runs the work on a connection proxy that expires with it, and signals after the proxy's last request. */
     <T> Mono<T> runWork(Function<? super C, ? extends Publisher<? extends T>> work) {
         RequestBarrier barrier =
                 new RequestBarrier(plan.description(), monitored.session(), monitored.pendingCalls, true);
@@ -245,9 +249,9 @@ public final class GuardTransaction<C> {
     }
 
     /**
-     * Commits, unless the call was cancelled or the connection is closed. The interrupts end first, because a late one
-     * could hit the commit. A closed connection that is found now is a transient error, whereas a COMMIT without a
-     * reply has an unknown outcome. (E9)
+     * Checks the enclosing leases and commits, unless the call was cancelled or the connection is closed. Cancel
+     * requests end first, because a late one could hit the COMMIT. A connection that is found closed now is a transient
+     * error, whereas a COMMIT without a reply has an unknown outcome. (E9)
      */
     private Mono<?> commit() {
         Mono<Boolean> isConnected = canceller
@@ -273,14 +277,17 @@ public final class GuardTransaction<C> {
         });
     }
 
-    /** Looks for a cancel again after a wait, because the caller may have heard of a lost lease by then. (B7) */
+    /**
+     * Commits unless the call was cancelled during the last step. The caller may already know that its lease is lost.
+     * (B7)
+     */
     private Mono<?> unlessCancelled(Function<GuardTransaction<?>, Mono<?>> commit) {
         return Mono.defer(() -> monitored.isCancelled() ? monitored.unlessCancelled(Mono.never()) : commit.apply(this));
     }
 
     /**
-     * Rolls back and signals the failure. The interrupts normally end first, so that none hits the rollback. After a
-     * cancel they go on until its reply, because it can queue behind a statement that nobody reads any more.
+     * Rolls back and signals the failure. Cancel requests normally end first, so that none hits the ROLLBACK. If the
+     * subscriber has cancelled, they continue until its reply, because it can queue behind an abandoned statement.
      */
     private <T> Mono<T> rollBack(Throwable failure) {
         return (monitored.isCancelled() ? Mono.<Void>empty() : canceller.end())
@@ -292,7 +299,10 @@ public final class GuardTransaction<C> {
                 .flatMap(GuardTransaction::fail);
     }
 
-    /** Gives up a connection whose transaction may still be open. The server rolls it back when the session ends. */
+    /**
+     * Marks the connection unusable after a failed rollback, and returns the error to report. The server rolls back
+     * when the session ends.
+     */
     private Throwable notRolledBack(Throwable failure, Throwable error) {
         monitored.markUnusable();
         if (translatesConnectionLoss && hasFailedWork && !canceller.wasSent()) {

@@ -2,7 +2,10 @@ package io.reactivelock.fencing.internal;
 
 import java.util.Locale;
 
-/** The isolation level of a transaction without a fence. The levels are in the order of their strength. */
+/**
+ * A driver-independent isolation level, which the dialects read from the server and write into SQL. After
+ * {@code SESSION}, the levels are ordered by strength.
+ */
 public enum Isolation {
     /** The default of the session, whichever it is. */
     SESSION,
@@ -11,12 +14,14 @@ public enum Isolation {
     REPEATABLE_READ,
     SERIALIZABLE;
 
-    /** Reads the value of a server's setting. */
+    /** Parses a server's setting, such as {@code read committed} or {@code REPEATABLE-READ}. */
     public static Isolation parse(String setting) {
         return valueOf(setting.toUpperCase(Locale.ROOT).replaceAll("[ -]", "_"));
     }
 
-    /** Returns the clause of SQL with a leading space, or nothing for the default. */
+    /**
+     * Returns the {@code ISOLATION LEVEL} clause with a leading space, or an empty string for the session's default.
+     */
     public String clause() {
         return this == SESSION ? "" : " ISOLATION LEVEL " + name().replace('_', ' ');
     }

@@ -19,13 +19,14 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * The idle limit that a lease gives to a guarded transaction, and the statements that show a live holder. (E13)
+ * Derives a guarded transaction's idle timeout from its lease, and keeps a healthy holder from reaching it. The
+ * dialects create one for a check or a write, and its statements start on the parallel scheduler. (E13)
  *
- * <p>A paused holder keeps the fence's row locked, so its transaction must end after some silence. A healthy holder
- * that waits for another service is just as silent. It therefore sends a small statement from time to time, but only
- * while its lease is valid.
+ * <p>A paused holder keeps the fence's row locked, so the server must terminate its idle session. A healthy holder that
+ * waits for another service is just as idle. It therefore sends a small statement from time to time, but only while its
+ * lease is valid.
  *
- * @param silence the limit, or null if the guard knows no lease
+ * @param silence the idle timeout and the keep-alive schedule, or null if the guard knows no lease
  * @param remaining the time that the lease has left
  */
 public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
@@ -39,7 +40,7 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
         return new ReplyTimeouts(Duration.ofMillis(250));
     }
 
-    /** If the tokens have several leases, the first to expire counts. */
+    /** Returns the keep-alive for the lease that expires first among those of the tokens. */
     public static KeepAlive of(
             LeaseLookup leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
         Supplier<Duration> first = null;
@@ -64,7 +65,7 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
 
     /**
      * Sends keep-alives while the lease is valid and the transaction is open. They have no reply timeout, because they
-     * queue behind the work's statements, and the cache lets a sent one outlive the stop.
+     * queue behind the work's statements, and {@code cache()} lets one that is in flight finish after disposal.
      */
     public Disposable start(ReplyTimeouts timer, SqlSession<?> session, String sql, Predicate<Reply> isOpen) {
         HolderSilence allowed = silence;

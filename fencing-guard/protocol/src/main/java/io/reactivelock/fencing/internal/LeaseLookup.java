@@ -9,7 +9,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.util.context.ContextView;
 
-/** A guard's way to find the lease of a token. */
+/**
+ * Finds how much time a token's lease has left. The guard needs this for idle timeouts, and before it terminates
+ * another session. Reactor callers have their leases in the Context, and the Vert.x guard supplies its own lookup. Any
+ * thread may call it.
+ */
 @FunctionalInterface
 public interface LeaseLookup {
     /** The leases in the subscriber's Context. */
@@ -21,11 +25,14 @@ public interface LeaseLookup {
                 .orElse(null);
     };
 
-    /** Returns a reading of the time that the lease has left, or null if the lease is unknown. */
+    /** Returns a supplier of the lease's remaining time, or null if the lease is unknown. */
     @Nullable
     Supplier<Duration> remaining(ContextView context, FencingToken token);
 
-    /** Reads through a weak reference, because an abandoned lease must stop its renewals. (C9) */
+    /**
+     * Returns a supplier that references the lease weakly, so that an abandoned lease is collected and stops renewing.
+     * (C9)
+     */
     static <L> Supplier<Duration> weakly(L lease, Function<L, Duration> remaining) {
         WeakReference<L> reference = new WeakReference<>(lease);
         return () -> {

@@ -18,7 +18,10 @@ import reactor.core.publisher.Signal;
 import reactor.util.context.Context;
 
 /**
- * The protocol's side of a session. It limits the wait for each reply, and notices the errors that end a connection.
+ * Sends the guard's own statements over a {@link SqlSession}. It applies the reply timeout, qualifies the guard's names
+ * with their schema, reports each wait to dead-connection detection, and records errors that make the connection
+ * unusable. {@link CallRunner} creates it for a call or an application's transaction, and the dialects send through it.
+ * Drivers and timers signal on different threads, so its state is volatile.
  *
  * @param <C> the driver's type of a connection
  */
@@ -64,12 +67,17 @@ public final class MonitoredSession<C> extends Borrowed {
         return session;
     }
 
-    /** No rollback may follow a cut. Vert.x 4 would never answer one that it gets while the connection closes. */
+    /**
+     * Returns whether nothing more may be sent, which includes a socket that the detector has reset. Vert.x 4 never
+     * completes a rollback that it receives while the connection closes; eclipse-vertx/vertx-sql-client#1364 reports
+     * this symptom for 4.4.5.
+     */
     @Override
     public boolean isUnusable() {
         return super.isUnusable() || pendingCalls.isGivenUp();
     }
 
+    /** Sends a statement, and fails if its reply does not arrive within the {@code replyTimeout}. */
     public Mono<Reply> send(Sql statement) {
         return timeouts.limitOnly(request(statement)).onErrorMap(this::recordError);
     }
@@ -92,17 +100,20 @@ public final class MonitoredSession<C> extends Borrowed {
         return pendingCalls.during(request).doOnNext(dialect::onReply);
     }
 
-    /** Sets the schema of the guard's names. Without one, the session looks for them as for any other name. */
+    /**
+     * Sets the schema of the guard's tables and routines. With null, the session's search path or default database
+     * applies.
+     */
     void qualifyWith(@Nullable String value) {
         schema = value;
     }
 
-    /** Tells whether the session has looked for one of the guard's names by itself, and has not found it. */
+    /** Returns whether a statement with unqualified names has failed to find one of the guard's tables or routines. */
     boolean lacksGuard() {
         return lacksGuard;
     }
 
-    /** Tells whether no work or statement of a user has run. */
+    /** Returns whether no work or statement of a user has run. */
     boolean isRetryable() {
         return isRetryable;
     }
@@ -150,20 +161,20 @@ public final class MonitoredSession<C> extends Borrowed {
         return dialect.isForeignTransaction(error) ? foreignTransaction() : error;
     }
 
-    /** Notes that a user's work or statement follows, which must not run twice. */
+    /** Records that a user's work or statement follows, which must not run twice. */
     void forbidRetry() {
         isRetryable = false;
     }
 
     /**
-     * Tells whether the call has met a dead connection, and can start again on another. After a timeout or a long
-     * silence it does not, because each repeat could make the caller wait as long again. (A13)
+     * Returns whether the call has met a dead connection, and can start again on another. It does not retry after a
+     * timeout, because each attempt could make the caller wait as long again. (A13)
      */
     boolean shouldRetry() {
         return isRetryable && isLost && !hasTimedOut && !pendingCalls.isGivenUp() && !isCancelled();
     }
 
-    /** Notes that the commit is on its way, so that a dialect can keep interrupts away from it. */
+    /** Records that the commit is on its way, so that a dialect can keep interrupts away from it. */
     void committing() {
         isCommitting = true;
     }
@@ -172,7 +183,10 @@ public final class MonitoredSession<C> extends Borrowed {
         return isCommitting;
     }
 
-    /** Notes the server's name for the session that has the open transaction. A proxy keeps it for this client. */
+    /**
+     * Records the address of the server session with the open transaction, for MySQL's KILL. A proxy keeps that session
+     * for this client until the transaction ends.
+     */
     public void pin(String name) {
         pinnedSession = name;
     }
@@ -187,6 +201,7 @@ public final class MonitoredSession<C> extends Borrowed {
                 .timeout(isLast ? ConnectionTemplate.INTERRUPT_TIMEOUT : timeouts.length());
     }
 
+    /** Returns a template for a second connection, for use while this one is busy or gone. */
     public ConnectionTemplate<MonitoredSession<C>> secondConnection() {
         return template(session.openSecondSession(), dialect, new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT));
     }

@@ -10,8 +10,9 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * A Reactor Context key that marks the work of a write, which holds the fence of a resource. A nested call for the same
- * resource would use another connection and deadlock: it waits for the fence, and the write waits for it.
+ * Prevents a self-deadlock. A write locks its resource's fence, so a nested call for the same resource would wait for
+ * it on another connection, while the write waits for that call. {@link SqlGuard} and {@code TransactionLock} put this
+ * immutable key into the Reactor Context of the user's work, and reject calls that find it there.
  *
  * @param database the source of connections, which identifies the database and so the fences
  * @param resource the resource that is being written
@@ -26,7 +27,7 @@ public record NestedWriteCheck(Object database, String resource) {
         return Flux.<T>from(work).contextWrite(context -> context.put(this, transaction));
     }
 
-    /** Tells whether a Context belongs to a write that still holds the fence. Detached work can outlive its write. */
+    /** Returns whether a Context belongs to a write that still holds the fence. Detached work can outlive its write. */
     boolean isInsideOpenWrite(ContextView context) {
         return context.getOrDefault(this, null) instanceof GuardTransaction<?> write && write.isWorkRunning();
     }

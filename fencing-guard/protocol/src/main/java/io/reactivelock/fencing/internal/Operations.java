@@ -5,18 +5,21 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The ids of operations that run once, in one kind of database. Invalid arguments throw. */
+/**
+ * The database-specific statements for the table of operation ids, with which {@link SqlOnce} makes work take effect
+ * only once. A consumer is a namespace of ids. Any thread may call it, and invalid arguments throw at once.
+ */
 public interface Operations {
     /** Returns the operations of a consumer, by their id. Each waits up to {@code maxWait} for a running attempt. */
     Function<String, Operation> of(String consumer, Duration maxWait);
 
-    /** Returns the most characters of a stored result, unless the user sets another limit. */
+    /** Returns the default limit for the length of a stored result, in characters. */
     int defaultMaxResult();
 
     /** Deletes up to {@code limit} old ids of a consumer, or of all consumers for null, and emits their number. */
     Mono<Long> forget(@Nullable String consumer, Duration age, int limit);
 
-    /** Tells whether {@link Operation#open} failed only because another waiting attempt came first. */
+    /** Returns whether {@link Operation#open} failed only because another waiting attempt came first. */
     boolean isOvertaken(Throwable error);
 
     /** The statements of one id. */

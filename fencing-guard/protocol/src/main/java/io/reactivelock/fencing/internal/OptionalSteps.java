@@ -4,18 +4,21 @@ import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /**
- * Steps that most statements do not need, and that are {@code Mono.empty()} then. Reactor would still create
- * an operator and a subscriber for each, although nothing waits.
+ * Chains steps that are usually {@code Mono.empty()}, without the operator and subscriber that {@code Mono.then} would
+ * allocate for each. Fenced connections use it on the path of every statement.
  */
 public final class OptionalSteps {
     private OptionalSteps() {}
 
-    /** Tells whether a step can be skipped. Reactor has one empty Mono, and any other step is simply subscribed to. */
+    /** Returns whether a step is the {@code Mono.empty()} singleton. Any other step must be subscribed to. */
     public static boolean isNothing(Mono<Void> step) {
         return step == Mono.<Void>empty();
     }
 
-    /** Chooses the next step after the first, and so at once if that is nothing. Call it only during a subscription. */
+    /**
+     * Like {@code first.then(Mono.defer(next))}, but calls {@code next} at once if the first step is empty. Therefore
+     * call it only during a subscription.
+     */
     public static <T> Mono<T> then(Mono<Void> first, Supplier<Mono<T>> next) {
         return isNothing(first) ? next.get() : first.then(Mono.defer(next));
     }

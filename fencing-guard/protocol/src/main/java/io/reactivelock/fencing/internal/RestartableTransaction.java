@@ -6,7 +6,11 @@ import io.reactivelock.fencing.internal.text.UserStatement;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** The transaction of an operation, for work that learns its isolation level only after its start. */
+/**
+ * Lets a request handler restart the transaction of {@link SqlOnce#serve} at another isolation level. That transaction
+ * has already stored its operation id when the handler's {@code @Transactional} method asks for a level. Spring's
+ * idempotency filter calls it from the handler's threads, one call at a time.
+ */
 public final class RestartableTransaction {
     private final GuardTransaction<?> transaction;
     private final Operations.Operation id;
@@ -21,7 +25,7 @@ public final class RestartableTransaction {
 
     /**
      * Rolls back, and stores the id again in a new transaction. Another attempt can take the id in between. After any
-     * error, nothing commits. The work must send no write until the end, which a cancel does not hasten.
+     * error, nothing commits. The handler must not write until the restart has ended, and cannot cancel it.
      */
     public Mono<Void> restart(Isolation level) {
         return transaction.duringWork(Mono.defer(() -> id.open(transaction, level))
@@ -36,7 +40,7 @@ public final class RestartableTransaction {
         return transaction.duringWork(dialect.isolation(transaction.monitored()));
     }
 
-    /** Tells from its text which effect a statement of the work can have, and so whether a restart would undo it. */
+    /** Classifies a statement of the handler, so that the caller knows whether a restart would undo anything. */
     public StatementKind kindOf(String sql) {
         UserStatement statement = dialect.read(UserStatement.NONE, sql);
         boolean controls = statement.has(StatementKind.BEGIN)

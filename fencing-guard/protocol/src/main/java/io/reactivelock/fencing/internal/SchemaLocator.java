@@ -12,11 +12,12 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The schema in which the sessions of one pool find the guard. An application can move a session to another schema,
- * and the guard's statements must still reach the same fences. Thread-safe.
+ * Finds and caches the schema with the guard's tables for the sessions of one pool. An application can switch a
+ * session's schema, and the guard's statements must still reach the same fences. {@link CallRunner} and
+ * {@link ApplicationTransaction} use it. Thread-safe.
  *
- * <p>Each session is asked once, because a routing pool can lead to several guards. If two sessions answer differently,
- * the pool has no single schema, and each borrower must ask for itself.
+ * <p>Each session is queried once, because a routing pool can lead to several guards. If two sessions report different
+ * schemas, the pool is ambiguous, and each checkout needs its own query.
  */
 final class SchemaLocator {
     private static final Logger LOG = Loggers.getLogger(SchemaLocator.class);

@@ -6,8 +6,9 @@ import io.reactivelock.fencing.internal.text.UserStatement;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The facts about one borrowed connection that outlast a transaction. The connection's wrapper lets its statements take
- * turns, so only one thread changes them at a time.
+ * What the guard knows about an application's connection for one checkout, across its transactions. The JDBC or R2DBC
+ * wrapper creates it, and shares it with each {@link ApplicationTransaction} and {@link TransactionFence}. The wrapper
+ * serializes its requests, so only one thread changes this state at a time.
  */
 public final class SessionState {
     private volatile @Nullable String schema;
@@ -24,12 +25,13 @@ public final class SessionState {
         return pendingCalls;
     }
 
+    /** Stores and returns the connection's pending calls. */
     public PendingCalls keep(PendingCalls created) {
         pendingCalls = created;
         return created;
     }
 
-    /** Notes a statement that the application is about to send. */
+    /** Records a statement that the application is about to send. */
     public void sending(UserStatement statement) {
         mayHaveLeftSchema |= statement.has(StatementKind.SCHEMA);
         hasPendingMode |= statement.has(StatementKind.MODE);
@@ -39,7 +41,10 @@ public final class SessionState {
         }
     }
 
-    /** Notes whether the application has chosen REPEATABLE READ or another level for one transaction, or none. */
+    /**
+     * Records whether the isolation level chosen for one transaction is REPEATABLE READ. Null means that none was
+     * chosen.
+     */
     void choseLevel(@Nullable Boolean value) {
         isRepeatableRead = value;
     }
@@ -49,7 +54,7 @@ public final class SessionState {
         return isRepeatableRead;
     }
 
-    /** Notes that the application has an object of the driver, whose statements the guard does not see. */
+    /** Records that the application has unwrapped a driver's object, whose statements the guard does not see. */
     public void expose() {
         isExposed = true;
     }
@@ -58,12 +63,12 @@ public final class SessionState {
         return isExposed;
     }
 
-    /** Notes whether the present transaction may have begun before the loan. */
+    /** Records whether the current transaction may have begun before the checkout. */
     public void inherit(boolean mayHaveBegun) {
         isInherited = mayHaveBegun;
     }
 
-    /** Tells whether the present transaction can hold writes that the guard has not seen. */
+    /** Returns whether the present transaction can hold writes that the guard has not seen. */
     public boolean mayHaveUnseenWrites() {
         return isExposed || isInherited;
     }
@@ -72,14 +77,14 @@ public final class SessionState {
         return hasPendingMode;
     }
 
-    /** Tells once whether the application may have chosen a mode for its next transaction. */
+    /** Returns whether a {@code SET TRANSACTION} may apply to the next transaction, and clears that flag. */
     public boolean takePendingMode() {
         boolean was = hasPendingMode;
         hasPendingMode = false;
         return was;
     }
 
-    /** Notes that a commit of the guard has replaced the row counts of the application's last statement. */
+    /** Records that the guard's commit has overwritten MySQL's {@code ROW_COUNT()} and {@code FOUND_ROWS()}. */
     public void loseCounts() {
         hasLostCounts = true;
     }

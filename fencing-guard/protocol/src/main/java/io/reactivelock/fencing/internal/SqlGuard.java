@@ -31,11 +31,12 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * The guard on any driver and database. It rejects a call that would wait for itself, and reports to the observer.
- * {@code R2dbcFencingGuard} describes the methods. Invalid arguments throw.
+ * The driver-independent implementation of the fencing guard. The public R2DBC, JDBC and Vert.x guards delegate to it,
+ * and {@code R2dbcFencingGuard} documents the methods. To the SQL of {@link Fences}, it adds the rejection of calls
+ * that would deadlock, the ordering of nested lock calls, and observation. Invalid arguments throw. Thread-safe.
  *
- * <p>A holder must advance the fence before it reads, or it could miss a late write of its predecessor. (E2) The advance
- * takes the first of these routes that applies:
+ * <p>A holder must advance the fence before it reads, or it could miss a late write of its predecessor. (E2) The
+ * advance takes the first of these routes that applies:
  *
  * <pre>{@code
  * route            when                                          its commit           remembered by
@@ -43,15 +44,15 @@ import reactor.util.context.ContextView;
  * with the grant   withLock, if the lock backend uses the same   that of the grant    Lease.hasAdvanced
  *                  pool and finds the fence free
  * in the write     lockAndWrite, if advancesInWrite()            that of the work     nobody
- * at the first     a thread holds a lease, and uses a fenced     its own, on the      Advances
+ * at the first     a thread holds a lease, and uses a fenced     its own, on the      AdvanceRegistry
  * JDBC statement   DataSource                                    same connection
- * alone            withLock, advance, and the JDBC guard's write its own              Advances, if the JDBC
- *                                                                                     guard has sent it
+ * alone            withLock, advance, and the JDBC guard's write its own              AdvanceRegistry, if the
+ *                                                                                     JDBC guard has sent it
  * inside a check   check or write meets a token above the fence  that of the caller   nobody
  * }</pre>
  *
- * <p>{@link AdvanceRegistry} also knows the leases under which the application's own writes are checked. Each route with a
- * commit before the work adds its lease there, through {@link #fenced}.
+ * <p>{@link AdvanceRegistry} also knows the leases under which the application's own writes are checked. Each route
+ * with a commit before the work adds its lease there, through {@link #fenced}.
  *
  * @param <C> the driver's type of a connection
  */
@@ -66,7 +67,7 @@ public final class SqlGuard<C> {
     private final TextCache<UserStatement> batchCache;
 
     /**
-     * The first guard of a JVM blocks while it reads its SQL from the class path.
+     * Creates a guard. The first one in a JVM blocks while it reads its SQL from the class path.
      *
      * @param database the application's pool, which identifies the fences
      */
@@ -126,8 +127,8 @@ public final class SqlGuard<C> {
     }
 
     /**
-     * A nested call advances again to wait for transactions that earlier calls have checked. Inside a write, no other
-     * such transaction can be open, because that write holds the fence. (A17)
+     * Advances again for a nested lock call, which waits for the transactions that earlier calls have checked. Inside a
+     * write it does nothing: that write holds the fence, so no other such transaction can be open. (A17)
      */
     private Mono<Void> nestedAdvance(TurnState turn, String resource, Mono<Void> advance) {
         return Mono.deferContextual(context -> turn.awaitsAdvance()
@@ -138,15 +139,12 @@ public final class SqlGuard<C> {
                                 FencingGuardException.class, e -> turn.awaitsAdvance() ? withNestedCheckAdvice(e) : e));
     }
 
-    /** No retry helps if the transaction that the advance waits for is the caller's own. */
+    /** Adds advice, because no retry helps if the advance waits for the caller's own transaction. */
     private static FencingGuardException withNestedCheckAdvice(FencingGuardException failure) {
-        return failure.kind() != FencingGuardException.Kind.TRANSIENT
-                ? failure
-                : new FencingGuardException(
-                        failure.kind(),
-                        failure.getMessage() + "; an earlier re-entry has checked a transaction that may still be open:"
-                                + " if it spans several re-entries, check it under the outer lease instead",
-                        failure);
+        String message = failure.getMessage() + "; an earlier re-entry has checked a transaction that may still be"
+                + " open: if it spans several re-entries, check it under the outer lease instead";
+        boolean isTransient = failure.kind() == FencingGuardException.Kind.TRANSIENT;
+        return isTransient ? new FencingGuardException(failure.kind(), message, failure) : failure;
     }
 
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
@@ -159,7 +157,9 @@ public final class SqlGuard<C> {
         return isRecorded() ? keptWithLeases(List.copyOf(tokens.values()), advance) : advance;
     }
 
-    /** Tells whether a re-entry must advance again, to wait for a transaction that an earlier one has checked. */
+    /**
+     * Returns whether a nested lock call must advance again, to wait for a transaction that an earlier one has checked.
+     */
     public boolean awaitsAdvance(FencingToken token) {
         TurnState turn = KnownTurns.of(token);
         return turn != null && turn.awaitsAdvance();
@@ -169,7 +169,9 @@ public final class SqlGuard<C> {
         return runner.fenced.isUsed() || chains.isUsed();
     }
 
-    /** A caller can pass equal copies of its leases' tokens. */
+    /**
+     * Ties the records of the tokens to the leases in the Context, because a caller can pass equal copies of tokens.
+     */
     private static Mono<Void> keptWithLeases(List<FencingToken> tokens, Mono<Void> advance) {
         return Mono.deferContextual(context -> {
             tokens.forEach(token -> AdvanceRegistry.keepWithLease(token, context));
@@ -197,7 +199,7 @@ public final class SqlGuard<C> {
     /**
      * Checks a token in a caller's transaction.
      *
-     * @param owner the thread of blocking code, whose later re-entries can go on with the checked transaction
+     * @param owner the thread of blocking code, whose later nested lock calls can continue the checked transaction
      */
     public Mono<Void> check(C connection, String resource, FencingToken token, @Nullable Thread owner) {
         return runCheck(List.of(token), owner, fences.check(callerSession(connection), resource, token));
@@ -230,7 +232,7 @@ public final class SqlGuard<C> {
         return write(fences.write(resource, token, operation), resource, token, operation, work);
     }
 
-    /** Tells whether {@link #advanceAndWrite} needs only one commit. */
+    /** Returns whether {@link #advanceAndWrite} needs only one commit. */
     public boolean advancesInWrite() {
         return advancingWrites() != null;
     }
@@ -250,8 +252,8 @@ public final class SqlGuard<C> {
         }
         GuardTransaction.Plan plan = plans.apply(resource, token);
         return Mono.defer(() -> {
-            // Only a refusal of this resource before the work is a failed advance, which a new grant may cure. A retry
-            // after any later refusal would run the work twice.
+            // Only a rejection of this resource before the work is a failed advance, which a new grant may fix. A retry
+            // after any later rejection would run the work twice.
             AtomicBoolean hasBegun = new AtomicBoolean();
             return this.<T>write(plan, resource, token, null, connection -> {
                         hasBegun.set(true);
@@ -282,6 +284,7 @@ public final class SqlGuard<C> {
         return fenceCall(resource, token, plan.description(), write);
     }
 
+    /** Adds the checks for the Context's other fenced leases to the plan of a write. */
     private GuardTransaction.Plan withOtherLeases(
             GuardTransaction.Plan plan, String resource, FencingToken token, ContextView context) {
         FencedLeases.Chain<C> chain = chains.in(context);
@@ -311,15 +314,17 @@ public final class SqlGuard<C> {
         return Mono.deferContextual(context -> CallTurns.mark(update, token, null, context));
     }
 
-    /** Records that the fence has a lease's token, so that the application's own writes under that lease are checked. */
+    /**
+     * Records that the fence has a lease's token, so that the application's own writes under that lease are checked.
+     */
     public void fenced(String resource, FencingToken token) {
         runner.fenced.add(this, resource, token);
         chains.add(this, resource, token);
     }
 
     /**
-     * Returns the effects of an application's text, behind those of the earlier texts of its batch. Only a first text
-     * is cached, because the result for a later one depends on those before it.
+     * Classifies an application's SQL string, and adds its effects to those of the earlier strings of its batch. Only a
+     * first string is cached, because the result for a later one depends on those before it.
      */
     public UserStatement read(UserStatement earlier, String sql) {
         if (earlier.equals(UserStatement.NONE)) {
@@ -330,7 +335,10 @@ public final class SqlGuard<C> {
                 : runner.dialect().read(earlier, sql);
     }
 
-    /** Returns a text with the count of the previous statement in the place of its question, or null if it has none. */
+    /**
+     * Replaces MySQL's {@code ROW_COUNT()} with {@code rows}, because the guard's commit has overwritten the server's
+     * value. Returns null if the SQL calls {@code FOUND_ROWS()}, which cannot be restored.
+     */
     public @Nullable String withRowCount(String sql, long rows) {
         return runner.dialect().withRowCount(sql, rows);
     }
@@ -339,14 +347,17 @@ public final class SqlGuard<C> {
         return runner.ofCaller(Objects.requireNonNull(connection, "connection"));
     }
 
+    /**
+     * Runs a call that locks a fence. Rejects it inside a write to the same resource, where it would deadlock. (E21)
+     */
     private <T> Mono<T> fenceCall(String resource, FencingToken token, String description, Mono<T> call) {
         return observed(new NestedWriteCheck(database, resource)
                 .rejectInside(description, terminateStuckHolderOnTimeout(call, resource, token)));
     }
 
     /**
-     * Frees the fence for the next attempt, if a holder has waited for it in vain. That can end another session, so the
-     * caller needs a valid lease, which shows that the earlier holder has lost the lock. (E13)
+     * Frees the fence for the next attempt after a lock timeout. That can terminate another session, so the caller
+     * needs a valid lease, which proves that the earlier holder has lost the lock. (E13)
      */
     <T> Mono<T> terminateStuckHolderOnTimeout(Mono<T> call, String resource, FencingToken token) {
         return call.onErrorResume(
@@ -360,6 +371,7 @@ public final class SqlGuard<C> {
                 }));
     }
 
+    /** Reports a successful advance to the observer, and the fence's token after a rejection to {@link TokenFloors}. */
     Mono<Void> observeAdvance(Mono<Void> advance, String resource, FencingToken token) {
         Mono<Void> reported = advance.doOnError(error -> {
             if (error instanceof StaleTokenException stale && stale.resource().equals(resource)) {
@@ -378,6 +390,7 @@ public final class SqlGuard<C> {
         return (resource, token) -> observation.advanced(resource, token, since);
     }
 
+    /** Reports the error of a call to the observer. */
     <T> Mono<T> observed(Mono<T> call) {
         return observation.isObserved() ? call.doOnError(observation::ended) : call;
     }

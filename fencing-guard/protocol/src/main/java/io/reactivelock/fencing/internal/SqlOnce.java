@@ -11,7 +11,9 @@ import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
 /**
- * Work that takes effect only once, on any driver and database. {@code Once} describes the methods. Immutable.
+ * Makes work take effect only once, by storing its operation id in the same transaction. {@code Once},
+ * {@code VertxOnce} and the idempotency filters delegate to it, and {@code Once} documents the methods. Immutable and
+ * thread-safe.
  *
  * @param <C> the driver's type of a connection
  */
@@ -32,9 +34,10 @@ public final class SqlOnce<C> {
     private final int maxResult;
 
     /**
-     * The first instance of a JVM blocks while it reads its SQL from the class path.
+     * Creates an instance. The first one in a JVM blocks while it reads its SQL from the class path.
      *
-     * @param translatesConnectionLoss whether work that fails on a lost connection reports a transient error instead of its own
+     * @param translatesConnectionLoss whether work that fails on a lost connection reports a transient error
+     *     instead of its own
      */
     public SqlOnce(CallRunner<C> runner, String consumer, boolean translatesConnectionLoss) {
         this.runner = runner;
@@ -65,6 +68,7 @@ public final class SqlOnce<C> {
         return new SqlOnce<>(this, ids, value);
     }
 
+    /** Runs the work in a new transaction, or completes empty if the id is already stored. */
     public <T> Mono<T> run(String operation, Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
         return inNewTransaction(
@@ -82,6 +86,7 @@ public final class SqlOnce<C> {
                 .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(connection, work) : Mono.empty());
     }
 
+    /** Runs the work and stores its result, or emits the result that an earlier attempt has stored. */
     public Mono<String> remember(String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
@@ -115,8 +120,8 @@ public final class SqlOnce<C> {
     }
 
     /**
-     * Like {@link #remember}, for the handler of a request, which knows nothing of this transaction. It has the
-     * session's isolation level, and refuses a statement that would end it.
+     * Like {@link #remember}, for a request handler that knows nothing of this transaction. The transaction has the
+     * session's isolation level, and rejects a statement that would end it.
      */
     public Mono<String> serve(String operation, BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
         Operations.Operation id = ids.apply(operation);
@@ -141,16 +146,18 @@ public final class SqlOnce<C> {
         });
     }
 
-    /** Emits the result of a done operation, without a wait for a running one. */
+    /** Emits the result of a completed operation, without waiting for a running one. */
     public Mono<String> lookUp(String operation) {
         Operations.Operation id = ids.apply(operation);
         return runner.query(id.description(), id::lookUp);
     }
 
+    /** Deletes the old ids of all consumers, and emits their number. */
     public Mono<Long> forget(Duration age) {
         return inBatches(operations.forget(null, age, BATCH_SIZE));
     }
 
+    /** Deletes the old ids of this consumer, and emits their number. */
     public Mono<Long> forgetOwn(Duration age) {
         return inBatches(operations.forget(consumer, age, BATCH_SIZE));
     }
@@ -172,7 +179,7 @@ public final class SqlOnce<C> {
         return id.store(monitored, result, maxResult).thenReturn(result);
     }
 
-    /** Starts again only before the work, so that one subscription calls the work at most once. */
+    /** Stores the id in a new transaction and runs the work. Retries only before the work, which runs at most once. */
     private <T> Mono<T> inNewTransaction(
             Operations.Operation id,
             Isolation level,

@@ -7,7 +7,8 @@ import java.util.List;
 import reactor.core.publisher.Mono;
 
 /**
- * A driver's source of sessions.
+ * Adapts a driver's connection pool for {@link CallRunner}, which calls it from any thread. R2DBC, JDBC and Vert.x each
+ * implement it.
  *
  * @param <C> the driver's type of a connection
  */

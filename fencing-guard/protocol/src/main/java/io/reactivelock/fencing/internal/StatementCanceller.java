@@ -9,13 +9,14 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The requests that stop the running statement of a transaction that will roll back. Otherwise the statement would keep
- * its locks, or its place in a lock's queue. A request can overtake its statement, so it is repeated. (T4)
+ * Asks the server to cancel the running statement of a {@link GuardTransaction} that will roll back. Otherwise the
+ * statement would keep its locks, or go on waiting for one. A cancel request can overtake its statement, so a timer
+ * repeats it until {@link #end}. Thread-safe. (T4)
  */
 final class StatementCanceller {
     private static final Logger LOG = Loggers.getLogger(StatementCanceller.class);
 
-    /** The time for a statement to finish by itself. Most do, and an interrupt needs a new connection. */
+    /** The time in which a statement may finish by itself. Most do, and a cancel request needs a new connection. */
     private static final Duration INTERVAL = Duration.ofMillis(50);
 
     private final MonitoredSession<?> monitored;
@@ -28,6 +29,7 @@ final class StatementCanceller {
         this.monitored = monitored;
     }
 
+    /** Starts sending cancel requests, unless they have already started or ended. */
     synchronized void start() {
         if (requests == null && !hasEnded) {
             requests = CancelBackoff.after(INTERVAL)

@@ -9,9 +9,13 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The statements with which an application's transactions enter their resources and pass the fences, in one kind of
- * database. An instance serves the leases of one borrower on one connection, and can serve several transactions in a
- * row. Its steps must not overlap. A step that fails needs a {@link #rollBack}.
+ * The database-specific checks of an {@link ApplicationTransaction}. The <em>entry check</em> at the start marks the
+ * session as a user of its resources, so that the next holder can find and terminate it. The <em>commit check</em>
+ * rejects a stale token.
+ *
+ * <p>An instance serves one borrower's leases on one connection. Any thread may call it, but its steps must not
+ * overlap, and a failed step needs a {@link #rollBack}. A parameter {@code due} has the tokens that still need an
+ * advance, and {@code driverCall} is the driver's own begin, commit or rollback.
  */
 public interface TransactionFence {
 
@@ -19,37 +23,45 @@ public interface TransactionFence {
     enum AfterStatement {
         /** None, because the application has an open transaction. */
         STAY,
-        /** A checked commit, because the statement's writes would be committed on the bare driver. */
+        /** A checked commit, because the statement's writes would be committed on the plain driver. */
         COMMIT,
         /** A rollback of whatever is left, because the transaction is over. */
         LEAVE
     }
 
-    /** Returns the call that replies with a text for {@code OperatorCalls.token}. */
+    /** Returns the query for a resource's highest token, whose reply {@code OperatorCalls.token} parses. */
     FenceCall highestToken(String resource);
 
     /** Advances fences on the application's connection, which has no transaction and keeps none. */
     Mono<Void> advance(SortedMap<String, FencingToken> due);
 
-    /** Advances the fences that are due, and enters the transaction that the driver's next statement will be part of. */
+    /**
+     * Advances the fences that are due, and enters the transaction that the driver's next statement will be part of.
+     */
     Mono<Void> open(SortedMap<String, FencingToken> due);
 
     /** Runs the application's own begin. It must commit no write that is pending. */
     Mono<Void> begin(Mono<Void> driverCall, BeginOptions options);
 
     /**
-     * Notes that the driver's own commit or rollback must end this transaction. The driver remembers a setting for it,
-     * and would keep that setting after a COMMIT that the guard sends as text.
+     * Records that the driver's own commit or rollback must end this transaction. The driver remembers a setting for
+     * it, and would keep that setting after a COMMIT that the guard sends as SQL.
      */
     void endThroughDriver();
 
-    /** Notes that the application has turned auto-commit off during the transaction, where the session has such a mode. */
+    /**
+     * Records that the application has turned auto-commit off during the transaction, where the session has such a
+     * mode.
+     */
     default void stayManual() {}
 
-    /** Notes that the application has begun the transaction in auto-commit, before the guard saw the connection. */
+    /** Records that the application has begun the transaction in auto-commit, before the guard saw the connection. */
     default void adoptFromAutoCommit() {}
 
-    /** Tells whether the server has ended the transaction, so that the bare session would be in auto-commit again. */
+    /**
+     * Returns whether the server has rolled back, as after a deadlock, so that an unfenced session would be in
+     * auto-commit mode again.
+     */
     default boolean isUndone() {
         return false;
     }
@@ -71,33 +83,35 @@ public interface TransactionFence {
      * Prepares a statement inside a transaction. A step that the statement need not wait for starts during this call.
      *
      * @param isReadOnly whether the application has declared the transaction read-only
-     * @param step lets a step of the guard doom the transaction; the statement may be sent before that step has ended
+     * @param step wraps a step so that its failure marks the transaction rollback-only, even if it is pipelined
      */
     Mono<Void> before(UserStatement statement, boolean isReadOnly, UnaryOperator<Mono<Void>> step);
 
-    /** Tells whether a prepared statement can commit by itself. */
+    /** Returns whether a statement can commit by itself, given the steps that have preceded it. */
     boolean mayCommit(UserStatement statement);
 
-    /** Tells whether {@link #after} must follow a statement inside a transaction. */
+    /** Returns whether {@link #after} must follow a statement inside a transaction. */
     boolean needsStepAfter(UserStatement statement);
 
     /** Decides the step after a statement. */
     Mono<AfterStatement> after(UserStatement statement, boolean hasFailed);
 
-    /** Returns the reason for which a statement cannot be fenced, with the remedy, or null if it can be. */
+    /** Returns why a statement cannot be fenced and how to fix that, or null if it can be fenced. */
     @Nullable
     String obstacle(UserStatement statement, boolean isAutoCommitStatement);
 
-    /** Returns the error of an application's statement, or a refusal if the guard has caused that error. */
+    /** Returns the error of an application's statement, or a rejection if the guard has caused that error. */
     Throwable explain(Throwable error);
 
-    /** Tells whether the next holder could have ended this session. */
+    /**
+     * Returns whether an entry check may have marked this session, so that the next holder could have terminated it.
+     */
     boolean hasEntered();
 
-    /** Prepares a check that the application asks for. */
+    /** Prepares the application's own call of the guard's {@code check}. */
     Mono<Void> beforeOwnCheck();
 
-    /** Demands the exact tokens, and keeps later holders out until the end of the transaction. */
+    /** Runs the commit check, which requires the exact tokens and blocks later holders until the transaction ends. */
     Mono<Void> check();
 
     /** Checks, commits, and restores the session. */

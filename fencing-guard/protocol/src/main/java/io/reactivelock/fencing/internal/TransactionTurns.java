@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The turns in which an application's transaction has sent statements, and the age of its snapshot among their
- * commits. (A19, A20)
+ * Orders an {@link ApplicationTransaction} among the nested calls of a reentrant lock. These calls share one token, so
+ * the fence cannot order them. Instead, each has a <em>turn</em>, its exclusive use of the lock. This class delays
+ * later turns while a write is uncommitted, and rejects reads from a snapshot that misses an earlier turn's commit. The
+ * transaction calls it one step at a time, on changing threads. (A19, A20)
  *
  * <pre>
  * a write in a turn                                      holds back
@@ -34,16 +36,17 @@ final class TransactionTurns {
     /** Whether the server has said that each statement of this transaction sees the latest commits. */
     private volatile boolean readsLatest;
 
-    /** The moment before the transaction's snapshot, if it may have one. */
+    /** The {@code KnownTurns.moment()} before the transaction's snapshot, or the maximum if it has none. */
     private volatile long snapshot = Long.MAX_VALUE;
 
-    /** Tells whether a turn has had a part in the transaction. */
+    /** Returns whether a turn has had a part in the transaction. */
     boolean exist() {
         return work != null;
     }
 
     /**
-     * Admits a statement, or throws. A refusal dooms the transaction, unless that belongs to the code around the turn.
+     * Registers a statement with its turns, or throws if it writes after one of them has ended. That marks the
+     * transaction rollback-only, unless the transaction belongs to the code around the turn.
      *
      * @param senderTurns the turns of the code that sends the statement
      * @param ownerTurns the turns that own the connection
@@ -85,6 +88,8 @@ final class TransactionTurns {
     }
 
     /**
+     * Lets turns learn the transaction's outcome, and throws for a write in one that has ended.
+     *
      * @param delaysLaterTurns whether the turns own the transaction
      */
     private static void join(
@@ -107,7 +112,7 @@ final class TransactionTurns {
         snapshot = Math.min(snapshot, moment);
     }
 
-    /** Tells whether a statement of some turns may read from a snapshot that lacks the commit of another branch. */
+    /** Returns whether a statement of some turns may read from a snapshot that lacks the commit of another branch. */
     boolean mayBeBehind(List<TurnState> turns, UserStatement statement) {
         return !turns.isEmpty()
                 && !readsLatest
@@ -116,7 +121,7 @@ final class TransactionTurns {
     }
 
     /**
-     * Refuses a transaction that {@link #mayBeBehind}, unless it takes a new snapshot for each statement.
+     * Rejects a transaction that {@link #mayBeBehind}, unless it takes a new snapshot for each statement.
      *
      * @param keepsSnapshot the server's answer; empty if the transaction has failed, and so reads nothing
      */
@@ -135,6 +140,7 @@ final class TransactionTurns {
         });
     }
 
+    /** Records that a write may commit now, which makes older snapshots outdated. */
     void committing() {
         TurnWork current = work;
         if (current != null && mayHaveWritten) {
@@ -142,6 +148,7 @@ final class TransactionTurns {
         }
     }
 
+    /** Fails later turns, because a write with an unknown outcome could still commit after their reads. */
     void noteUnknown(Throwable outcome) {
         TurnWork current = work;
         if (current != null && mayHaveWritten) {

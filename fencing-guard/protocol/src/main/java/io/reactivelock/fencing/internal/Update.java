@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * A user's checked statement that still lacks the values of its parameters.
+ * A user's single statement, combined with its token check, whose parameters are not bound yet. {@link SqlGuard}
+ * returns it for the guard's {@code update} method, and the driver's guard collects the values and calls {@code run}.
+ * Immutable.
  *
  * @param description the description of the operation, for error messages
  * @param parameters the number of the user's parameters, or {@link #UNCOUNTED}
@@ -18,6 +20,7 @@ public record Update(String description, int parameters, boolean isNumbered, Fun
     /** The parameters of a statement that runs unchanged, so that the driver and the server check them. */
     public static final int UNCOUNTED = -1;
 
+    /** Returns a copy that applies an operator to each execution. */
     Update then(UnaryOperator<Mono<Long>> step) {
         return new Update(description, parameters, isNumbered, run.andThen(step));
     }

@@ -27,9 +27,12 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Closes the connections of one pool that are proven dead, and those without a sign of life for the silence limit. Only
- * TCP proves death. The server's answer can excuse a silent call, but never condemns it: bytes may be on their way to
- * an idle session, and a missing one may be on another server. This class ends no session. Thread-safe. (G13)
+ * Resets the connections of one pool that are proven dead, or that show no activity for the {@code silenceLimit}.
+ * Users' statements have no timeout, so they could otherwise hang on a half-open connection. Each {@code CallRunner}
+ * has a detector, which ticks on the parallel scheduler while calls are pending. Thread-safe. (G13)
+ *
+ * <p>Only TCP can prove a connection dead. The server can confirm that a session is active, but not the opposite: bytes
+ * may be on their way to an idle session, and a missing one may be on another server. This class terminates no session.
  *
  * <pre>
  * the evidence about a silent call                 the detector
@@ -37,9 +40,9 @@ import reactor.util.Loggers;
  * none, after 5 s                                  turns TCP keep-alive on, until the silence ends
  * the peer has not answered one of its packets     tests the idle connections, which may be dead too (G14)
  * the peer answers no keep-alive for 30 s          does nothing, because the operating system fails the call
- * the peer acknowledges none of seven repeats      resets the socket
- * the call moves, or its session works             starts the limit again
- * anything else, also a question that fails        warns once after 60 s, and resets the socket at the limit
+ * seven retransmissions are not acknowledged       resets the socket
+ * the call progresses, or its session is active    starts the limit again
+ * anything else, including a probe that fails      warns once after 60 s, and resets the socket at the limit
  * the same, and the lease is lost                  resets the socket after 15 s
  * </pre>
  *
@@ -49,10 +52,10 @@ public final class DeadConnectionDetector {
 
     private static final Logger LOG = Loggers.getLogger(DeadConnectionDetector.class);
 
-    /** The time without a sign of life after which the detector warns. */
+    /** The time without activity after which the detector warns. */
     private static final int WARN_AFTER_TICKS = 60;
 
-    /** The time between two readings of the system's sockets, of which there can be many, while no packet is missed. */
+    /** The interval for reading the operating system's socket table, which can be large, while no packet is lost. */
     private static final int SOCKET_READ_TICKS = 5;
 
     private final Duration limit;
@@ -76,6 +79,8 @@ public final class DeadConnectionDetector {
     private int sinceReading = SOCKET_READ_TICKS;
 
     /**
+     * Creates a detector, which has no timer until a call is pending.
+     *
      * @param limit the silence limit, or zero for none
      * @param socketReader asks the operating system about some sockets
      */
@@ -90,7 +95,7 @@ public final class DeadConnectionDetector {
         this.idleValidator = idleValidator;
     }
 
-    /** Returns the pending calls of one borrower of a connection. */
+    /** Returns a tracker that this detector watches, for one checkout of a connection. */
     public PendingCalls on(PhysicalConnection connection) {
         return new PendingCalls(connection, () -> {}, onBusy, onIdle);
     }
@@ -150,14 +155,12 @@ public final class DeadConnectionDetector {
         silence.restoreSocket();
     }
 
+    /** Adds a tick to a silence, and warns or fails its calls when that is due. */
     private void age(Silence silence) {
         silence.tick();
         if (silence.isAtLimit()) {
-            giveUp(
-                    silence,
-                    silence.isLeaseLost()
-                            ? "its lease is lost"
-                            : "it has reached the silenceLimit of " + Texts.duration(limit));
+            String atLimit = "it has reached the silenceLimit of " + Texts.duration(limit);
+            giveUp(silence, silence.isLeaseLost() ? "its lease is lost" : atLimit);
         } else if (silence.sinceActivity() >= WARN_AFTER_TICKS && !hasWarned.getAndSet(true)) {
             LOG.warn(
                     "A database call under a lock has shown no sign of life for {} s. The guard cannot tell whether it"
@@ -184,6 +187,7 @@ public final class DeadConnectionDetector {
         }
     }
 
+    /** Resets a connection that is proven dead. At its first lost packet, validates the pool's idle connections. */
     private void evaluate(Silence silence, LostPackets lost) {
         boolean hadMissed = silence.hasUnacknowledgedPackets();
         if (silence.isProvenDead(

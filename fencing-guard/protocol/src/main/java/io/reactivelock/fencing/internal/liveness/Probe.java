@@ -11,7 +11,11 @@ import java.util.function.ToIntFunction;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
-/** A connection over which the detector asks about another one. It is closed after an unexpected error. */
+/**
+ * A second connection over which a {@link SessionInspector} queries the state of a silent one.
+ * {@link SessionActivityProbe} opens it for one round of queries, which run one at a time. It is evicted after an
+ * unexpected error.
+ */
 public final class Probe extends Borrowed {
 
     private final SqlSession<?> session;
@@ -33,7 +37,7 @@ public final class Probe extends Borrowed {
     }
 
     /**
-     * Sends a statement whose refusal is an answer, and emits the number of its error, if it has one.
+     * Sends a statement that is expected to fail. Emits the vendor error code, or nothing if it succeeds.
      *
      * @param keepsSession tells whether the session goes on after an error
      */

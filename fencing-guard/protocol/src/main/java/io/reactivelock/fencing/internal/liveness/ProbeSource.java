@@ -6,13 +6,16 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * A driver's way to a second connection, and its reading of errors. This is all that the detector needs of a pool.
+ * The part of a driver's pool that {@link SessionActivityProbe} needs: it opens a second connection, and reads the
+ * codes of the driver's errors. Any thread may call it.
  *
  * @param <C> the driver's type of a connection
  */
 public interface ProbeSource<C> {
 
-    /** Opens a connection outside the pool if it can, and borrows one otherwise. The protocol never cancels the request. */
+    /**
+     * Opens a connection outside the pool if it can, and borrows one otherwise. The protocol never cancels the request.
+     */
     Mono<SqlSession<C>> connectOutsidePool();
 
     /** Returns the application's pool, which is the same object for all guards and tools on it. */
@@ -22,6 +25,6 @@ public interface ProbeSource<C> {
     @Nullable
     String state(Throwable error);
 
-    /** Returns the server's number of an error, for a dialect that reads numbers instead of SQLSTATEs. */
+    /** Returns the vendor error code, which the MySQL dialect uses instead of the SQLSTATE. */
     int number(Throwable error);
 }

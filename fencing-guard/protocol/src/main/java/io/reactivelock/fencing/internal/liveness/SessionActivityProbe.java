@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal.liveness;
 
+import io.reactivelock.fencing.internal.session.PhysicalConnection;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
@@ -16,8 +17,10 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Asks the server whether the sessions of silent calls are working. One login serves all silent calls, so the cost does
- * not grow with the trouble. A question that fails changes nothing. Thread-safe. (G13)
+ * Queries the server over a second connection to find out whether silent calls are merely slow. If a session is active,
+ * its {@code silenceLimit} starts again, and a failed query changes nothing. One login serves all silent calls of a
+ * pool, so that an overloaded server gets no flood of them. {@link DeadConnectionDetector} calls it at each tick.
+ * Thread-safe. (G13)
  */
 public final class SessionActivityProbe {
 
@@ -37,7 +40,7 @@ public final class SessionActivityProbe {
         this.inspector = inspector;
     }
 
-    /** Logs in if one of the silences needs a question, and then asks about the other long ones too. */
+    /** Connects if one of the silences is due for a probe, and then inspects the other long ones too. */
     void probeIfDue(List<Silence> silences) {
         List<Silence> due = silences.stream()
                 .filter(one -> one.pendingCalls.connection() != null && !one.pendingCalls.isGivenUp())
@@ -73,12 +76,11 @@ public final class SessionActivityProbe {
     }
 
     private Mono<Boolean> inspect(Probe probe, Silence silence) {
-        return silence.isOver()
-                ? Mono.empty()
-                : inspector
-                        .isActive(
-                                probe, Objects.requireNonNull(silence.pendingCalls.connection()), silence.length() - 1)
-                        .filter(isActive -> isActive)
-                        .doOnNext(isActive -> silence.markActive());
+        if (silence.isOver()) {
+            return Mono.empty();
+        }
+        PhysicalConnection silent = Objects.requireNonNull(silence.pendingCalls.connection());
+        Mono<Boolean> isActive = inspector.isActive(probe, silent, silence.length() - 1);
+        return isActive.filter(Boolean::booleanValue).doOnNext(active -> silence.markActive());
     }
 }

@@ -4,16 +4,17 @@ import io.reactivelock.fencing.internal.session.PhysicalConnection;
 import reactor.core.publisher.Mono;
 
 /**
- * The statements with which one connection asks the server about another one of the same user. An answer can keep a
- * connection open, but never closes it.
+ * The database-specific query for whether another session of the same user is executing a statement.
+ * {@link SessionActivityProbe} calls it for one silent connection at a time. The result can keep a connection open, but
+ * never closes it.
  *
- * <p>A pooler hides which session belongs to a connection. Any working session of the user then counts, if it has been
+ * <p>A pooler hides which session belongs to a connection. Any active session of the user then counts, if it has been
  * busy for half of the silence. Short statements of other clients therefore keep no dead connection open.
  */
 public interface SessionInspector {
 
     /**
-     * Emits whether the session of a silent connection is at work. A session that waits for its client is not.
+     * Emits whether the session of a silent connection is active. A session that waits for its client is not.
      *
      * @param silentSeconds the time for which the connection has made no progress
      */

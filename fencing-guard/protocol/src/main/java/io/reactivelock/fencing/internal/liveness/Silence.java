@@ -5,24 +5,25 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time for which the calls of one connection have not moved, and the evidence about it. Any movement ends a silence
- * and discards its evidence. All times are ticks of the {@link DeadConnectionDetector}. Thread-safe.
+ * A period in which the pending calls of one connection make no progress, with the evidence on whether the connection
+ * is dead. {@link DeadConnectionDetector} creates it, and discards it at any progress. Times are the detector's ticks
+ * of one second. Thread-safe, because probes and socket readings report from other threads.
  */
 final class Silence {
 
     /** The length from which the operating system is asked. Most calls end sooner, and cost nothing. */
     private static final int LONG_TICKS = 5;
 
-    /** The longest time between two questions to the server. It leaves time for an answer before the warning. */
+    /** The longest time between two activity probes. It leaves time for a reply before the detector's warning. */
     private static final int MAX_PROBE_INTERVAL = 45;
 
     /** The limit after the loss of the lease, whose statement is being cancelled anyway. */
     private static final int LIMIT_AFTER_LEASE_LOSS = 15;
 
-    /** The number of repeats without an answer that prove a connection dead. */
+    /** The number of unacknowledged TCP retransmissions that prove a connection dead. */
     private static final int RETRANSMISSIONS = 7;
 
-    /** The time that those repeats take on a fast network. A system that repeats faster gets no less time. */
+    /** The time that those retransmissions take on a fast network. A system that retransmits faster waits as long. */
     private static final int RETRANSMISSION_TICKS = 25;
 
     final PendingCalls pendingCalls;
@@ -55,13 +56,16 @@ final class Silence {
         return now.needsServer() ? new Silence(pendingCalls, now, limit) : null;
     }
 
-    /** Looks whether the calls have moved. Only a tick may look, because a socket samples its traffic between looks. */
+    /**
+     * Returns whether the calls have progressed. Only a tick may call it, because each call samples the socket's
+     * traffic.
+     */
     boolean hasEnded() {
         isOver = !pendingCalls.snapshot().equals(start);
         return isOver;
     }
 
-    /** Tells whether the last tick has found the end of this silence. */
+    /** Returns whether the last tick has found the end of this silence. */
     boolean isOver() {
         return isOver;
     }
@@ -84,7 +88,7 @@ final class Silence {
         }
     }
 
-    /** Takes the keep-alive back, so that it cannot fail a later borrower without a lock in an outage. */
+    /** Restores the TCP keep-alive settings, so that they cannot fail a later borrower without a lock in an outage. */
     void restoreSocket() {
         restore.run();
     }
@@ -105,7 +109,9 @@ final class Silence {
         return isLeaseLost;
     }
 
-    /** The first tick comes up to a second after the start of a call, so it does not count. */
+    /**
+     * Returns whether the limit has passed. The first tick can come right after a call starts, so it does not count.
+     */
     synchronized boolean isAtLimit() {
         return sinceActivity > effectiveLimit();
     }
@@ -114,7 +120,7 @@ final class Silence {
         return isLeaseLost ? Math.min(limit, LIMIT_AFTER_LEASE_LOSS) : limit;
     }
 
-    /** Tells whether the server must be asked now, so that a failed question can be repeated before the limit. */
+    /** Returns whether an activity probe is due. The interval leaves time to retry a failed one before the limit. */
     synchronized boolean needsProbe() {
         return sinceProbe > Math.min(MAX_PROBE_INTERVAL, effectiveLimit() / 3);
     }
@@ -123,7 +129,7 @@ final class Silence {
         sinceProbe = 0;
     }
 
-    /** Notes that the server has shown the session at work. */
+    /** Restarts the limit, because the server has reported the session as active. */
     synchronized void markActive() {
         sinceActivity = 0;
     }
@@ -133,9 +139,10 @@ final class Silence {
     }
 
     /**
-     * Notes a reading of the socket. Two readings must agree, because the answer to the last repeat can be on its way.
+     * Records a reading of the socket, and returns whether the connection is dead. Two readings must agree, because the
+     * last acknowledgement can be in flight.
      *
-     * @param packets the repeats or keep-alives in a row that the peer has not answered
+     * @param packets the retransmissions or keep-alives in a row that the peer has not answered
      */
     synchronized boolean isProvenDead(int packets) {
         boolean isDead = Math.min(unanswered, packets) >= RETRANSMISSIONS && length >= RETRANSMISSION_TICKS;
@@ -143,7 +150,7 @@ final class Silence {
         return isDead;
     }
 
-    /** Fails the calls and returns true, unless they have moved since the evidence was gathered. */
+    /** Fails the calls and returns true, unless they have progressed since the evidence was gathered. */
     boolean giveUp() {
         return !isOver && pendingCalls.giveUp(start);
     }

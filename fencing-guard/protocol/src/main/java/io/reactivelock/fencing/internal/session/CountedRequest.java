@@ -9,9 +9,9 @@ import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
 /**
- * One subscription to a request, which counts among the pending calls of a connection until its first signal or its
- * cancel. The count ends before the subscriber gets that signal, because the subscriber may work for a long time, and
- * the detector would take that for the server's silence.
+ * A subscriber that registers a request with {@link PendingCalls} until its first signal or its cancellation, so that
+ * dead-connection detection sees the wait. It deregisters before it passes the signal on, because slow downstream work
+ * would otherwise look like a silent server. The driver's thread and the detector's timer can race here.
  *
  * @param <T> the type of the reply
  */
@@ -26,6 +26,7 @@ public final class CountedRequest<T> extends Operators.DeferredSubscription impl
         this.actual = actual;
     }
 
+    /** Registers the request and subscribes to it. */
     public void start(Mono<T> request, PendingCalls pendingCalls) {
         synchronized (this) {
             counting = pendingCalls;

@@ -7,8 +7,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stand-in for a driver's connection, statement or result in a user's work. It is a proxy, because programs cast
- * these objects to interfaces of their driver, which the guard does not know.
+ * The base class for the proxies of a driver's connections, statements and results that a user's code receives. The
+ * subclass for each driver passes every request through a {@link RequestBarrier}, on the caller's thread. Dynamic
+ * proxies are needed because programs cast these objects to driver interfaces that the guard does not know.
  */
 public abstract class Handle implements InvocationHandler {
     protected final Object target;
@@ -42,7 +43,7 @@ public abstract class Handle implements InvocationHandler {
                 case "hashCode" -> System.identityHashCode(proxy);
                 default -> {
                     Object value = call(method, arguments);
-                    // A fluent method returns the driver's own object, with which the work would bypass the gate.
+                    // A fluent method returns the driver's own object, with which the work would bypass the barrier.
                     yield value == target ? proxy : value;
                 }
             };
@@ -51,7 +52,7 @@ public abstract class Handle implements InvocationHandler {
         }
     }
 
-    /** Answers a call of the work. The target as a result stands for this handle. */
+    /** Handles a method call. If it returns the target, the caller receives the proxy instead. */
     protected abstract @Nullable Object call(Method method, @Nullable Object[] arguments)
             throws ReflectiveOperationException;
 }

@@ -9,11 +9,14 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The class of the proxies for one class of a driver. Thread-safe. */
+/**
+ * Creates the dynamic proxies of {@link Handle} for one driver class, and caches their interfaces and constructor.
+ * Thread-safe.
+ */
 public final class HandleType {
     private final Class<?>[] interfaces;
 
-    /** Each statement and each result gets a proxy, and the JDK would look its class up again for each. */
+    /** The cached constructor. {@code Proxy.newProxyInstance} would look it up again for each statement and result. */
     private volatile @Nullable Constructor<?> constructor;
 
     /** Takes the public interfaces that pass the test, in the order of their names, as a native image lists them. */

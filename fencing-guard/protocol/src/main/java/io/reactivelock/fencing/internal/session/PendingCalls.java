@@ -13,8 +13,9 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The calls that wait on one connection, or for one. The detector of dead connections looks at them only while
- * there are some. Thread-safe. (G13)
+ * Tracks the calls that wait for a reply on one connection, or for a connection from the pool. Senders call
+ * {@link #begin} and {@link #end}. While calls are pending, the timer of {@code DeadConnectionDetector} compares
+ * {@link #snapshot}s to see whether they progress, and can fail them with {@link #giveUp}. Thread-safe. (G13)
  */
 public final class PendingCalls {
 
@@ -38,7 +39,9 @@ public final class PendingCalls {
     private long lastEndNanos;
 
     /**
-     * @param giveUp ends a wait for a connection, which has nothing to cut
+     * Creates a tracker for a connection, or with null for a wait for one.
+     *
+     * @param giveUp ends a wait for a connection, which has no socket to reset
      * @param onBusy gets this object when its first call begins, and {@code onIdle} when its last one has ended
      */
     public PendingCalls(
@@ -52,19 +55,19 @@ public final class PendingCalls {
         this.onIdle = onIdle;
     }
 
-    /** Returns calls that nobody looks at, because they have a limit of their own. */
+    /** Returns a tracker that no detector watches, for calls with their own timeout. */
     public static PendingCalls unmonitored() {
         return new PendingCalls(null, () -> {}, first -> {}, last -> {});
     }
 
-    /** One call. */
+    /** A pending call, whose state the detector reads from its own thread. */
     @FunctionalInterface
     public interface Call {
 
-        /** Tells whether the call wants the server's next bytes now. */
+        /** Returns whether the call wants the server's next bytes now. */
         boolean needsServer();
 
-        /** Tells whether the application keeps the connection from going on, as a slow reader does. */
+        /** Returns whether the application keeps the connection from going on, as a slow reader does. */
         default boolean holdsUp() {
             return false;
         }
@@ -75,7 +78,7 @@ public final class PendingCalls {
         }
     }
 
-    /** The state of the calls at one moment. Two glances are equal if nothing has moved between them. */
+    /** The state of the calls at one moment. Two snapshots are equal if there was no progress between them. */
     public record Snapshot(boolean needsServer, long endedCalls, long progress) {}
 
     public synchronized void begin(Call call) {
@@ -103,7 +106,7 @@ public final class PendingCalls {
         };
     }
 
-    /** Tells whether a call has ended within the last milliseconds. */
+    /** Returns whether a call has ended within the last milliseconds. */
     public synchronized boolean hasCallEndedWithin(long millis) {
         return endedCalls > 0 && now() - lastEndNanos < TimeUnit.MILLISECONDS.toNanos(millis);
     }
@@ -117,12 +120,12 @@ public final class PendingCalls {
         leaseLostCheck = isLeaseLost;
     }
 
-    /** Tells whether the detector has ended the connection. */
+    /** Returns whether the detector has ended the connection. */
     public boolean isGivenUp() {
         return isGivenUp;
     }
 
-    /** The calls are asked outside the monitor, because they read the state of drivers and threads. */
+    /** Samples the calls. It reads them outside the monitor, because they inspect drivers and threads. */
     public Snapshot snapshot() {
         List<Call> calls;
         long ended;
@@ -154,8 +157,8 @@ public final class PendingCalls {
     }
 
     /**
-     * Fails the calls and returns true, unless one has ended since a glance. The monitor keeps a call from ending
-     * during the cut, because its connection could otherwise serve another borrower by then.
+     * Resets the connection and returns true, unless a call has ended since the snapshot. The monitor keeps a call from
+     * ending during the reset, because its connection could otherwise serve another borrower by then.
      */
     public boolean giveUp(Snapshot since) {
         synchronized (this) {

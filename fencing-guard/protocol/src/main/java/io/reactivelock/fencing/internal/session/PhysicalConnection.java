@@ -3,13 +3,16 @@ package io.reactivelock.fencing.internal.session;
 import io.reactivelock.sql.internal.drivers.DriverSocket;
 import java.util.Optional;
 
-/** A connection below its pool and its wrappers. No method blocks, or waits for a running statement. */
+/**
+ * The network connection underneath a pool's wrappers, which each driver's session exposes. Dead-connection detection
+ * inspects and resets it from a timer thread, so no method may block or wait for a running statement.
+ */
 public interface PhysicalConnection {
 
     /** Returns an object that stays the same for each borrower of this connection. */
     Object identity();
 
-    /** Returns the session id in the server's greeting, or -1 if the driver does not keep it. */
+    /** Returns the session id in the server's handshake, or -1 if the driver does not keep it. */
     long handshakeSessionId();
 
     /** Returns the socket, unless a wrapper or another version of the driver hides it. */
@@ -18,7 +21,7 @@ public interface PhysicalConnection {
     /** Makes the pending calls fail, for a connection whose socket is hidden. */
     void abort();
 
-    /** Makes the pending calls fail at once. */
+    /** Resets the socket, or aborts the connection if it is hidden, so that the pending calls fail at once. */
     default void cut() {
         socket().ifPresentOrElse(DriverSocket::reset, this::abort);
     }

@@ -5,9 +5,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The server's whole reply to a statement.
+ * The fully read result of a statement, in a driver-independent form. {@link SqlSession#send} emits it, and the
+ * dialects read it. {@link #text}, {@link #number} and {@link #isTrue} read the first column of the first row.
  *
- * @param rows the columns of each row, with texts as strings
+ * @param rows the columns of each row, with character data as strings
  * @param count the number of rows written, or -1 if the reply has no count
  */
 public record Reply(List<List<@Nullable Object>> rows, long count, List<Notice> notices) {

@@ -15,12 +15,13 @@ import reactor.core.publisher.Sinks;
 import reactor.util.Loggers;
 
 /**
- * The right of one work to send requests on its connection. It ends with the work, and the transaction ends only after
- * the last admitted request. Admission and revocation share this object's monitor. (E22)
+ * Keeps a user's statements from outliving their transaction. Connection proxies register each request with
+ * {@link #admit}. Before its commit or rollback, the transaction calls {@link #close}, which revokes the barrier so
+ * that it rejects new requests, and waits for the running ones. Thread-safe. (E22)
  *
- * <p>A work can end while one of its statements is still on its way, as after a timeout or in a detached subscription.
- * Without the gate, that statement could arrive behind the rollback. It would then commit without a check, or join the
- * transaction of the connection's next borrower.
+ * <p>The user's callback, the <em>work</em>, can end while one of its statements is in flight, as after a timeout or in
+ * a detached subscription. Without the barrier, that statement could arrive after the rollback. It would then commit
+ * without a check, or join the transaction of the connection's next borrower.
  */
 public final class RequestBarrier {
     private final String description;
@@ -41,6 +42,8 @@ public final class RequestBarrier {
     private volatile BooleanSupplier isCancelled = () -> false;
 
     /**
+     * Creates an open barrier.
+     *
      * @param needsTransaction whether a request in auto-commit means that the work has ended its transaction
      */
     public RequestBarrier(
@@ -66,7 +69,7 @@ public final class RequestBarrier {
             return this;
         }
 
-        /** Runs an action once the gate is revoked, if this request is still running and so delays what follows. */
+        /** Runs an action once the barrier is revoked, if this request is still running and so delays what follows. */
         public void whenAwaited(Runnable action) {
             synchronized (RequestBarrier.this) {
                 if (!isRevoked) {
@@ -116,7 +119,9 @@ public final class RequestBarrier {
                         + "; leave COMMIT and ROLLBACK to the guard");
     }
 
-    /** Admits a request that would be harmless after the end too, and returns null if that end has come. */
+    /**
+     * Admits a request that would also be harmless later. Returns null instead of throwing if the barrier is revoked.
+     */
     public synchronized @Nullable Request admitIfOpen() {
         return isRevoked ? null : start();
     }
@@ -127,12 +132,14 @@ public final class RequestBarrier {
         return request;
     }
 
-    /** Returns the pending calls of this gate's connection. */
+    /** Returns the pending calls of this barrier's connection. */
     public PendingCalls pendingCalls() {
         return pendingCalls;
     }
 
-    /** Refuses a method that begins or ends a transaction. The call then fails, even if the work drops this error. */
+    /**
+     * Returns the error for a method that begins or ends a transaction. The commit fails even if the work ignores it.
+     */
     public FencingGuardException reject(String method) {
         return isRevoked
                 ? late()
@@ -145,7 +152,7 @@ public final class RequestBarrier {
         isRejectedSql = endsTransaction;
     }
 
-    /** Throws for the text of a statement that would end the transaction, if this gate refuses such texts. */
+    /** Throws if a SQL string would end the transaction, according to {@link #rejectSqlIf}. */
     public void inspect(String sql) {
         if (isRejectedSql.test(sql)) {
             throw recordMisuse("the statement would have ended the transaction, which only the guard may do"
@@ -181,16 +188,13 @@ public final class RequestBarrier {
         errorTranslator = translation;
     }
 
-    /**
-     * Emits the error to report for a failed request. In a doomed transaction that is the first error, such as a stale
-     * token, because the server's later errors only describe its effects, such as an aborted transaction.
-     */
+    /** Records that a request has failed, and emits the translated error. */
     public Mono<Throwable> failed(Throwable error) {
         hasFailedRequest = true;
         return errorTranslator.apply(error);
     }
 
-    /** Notes a failure that the subscriber receives as a value. */
+    /** Records a failure that the subscriber receives as a value. */
     public void noteFailedRequest() {
         hasFailedRequest = true;
     }
@@ -199,7 +203,7 @@ public final class RequestBarrier {
         return hasFailedRequest;
     }
 
-    /** Tells whether no request is running. */
+    /** Returns whether no request is running. */
     public synchronized boolean isIdle() {
         return running.isEmpty();
     }
@@ -213,7 +217,9 @@ public final class RequestBarrier {
         revocation.asMono().subscribe(null, null, stop);
     }
 
-    /** Admits no more requests, and tells whether all admitted ones have ended. Otherwise {@link #drained} follows. */
+    /**
+     * Like {@link #close}, but revokes without a subscription. Returns {@code Mono.empty()} if no request is running.
+     */
     public Mono<Void> closeNow() {
         boolean isDrained;
         List<Runnable> callbacks;
@@ -231,7 +237,7 @@ public final class RequestBarrier {
         return isDrained ? Mono.empty() : drained.asMono();
     }
 
-    /** Revokes the gate, and completes after its last request. */
+    /** Revokes the barrier, and completes after its last request. */
     public Mono<Void> close() {
         return Mono.defer(this::closeNow);
     }

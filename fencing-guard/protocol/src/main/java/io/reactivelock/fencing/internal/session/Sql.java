@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A statement with the values of its parameters.
+ * A SQL string with its parameter values, which a dialect builds for {@link SqlSession#send}. Immutable.
  *
  * @param values the values in order; those of a user are in a form of the driver's choice
- * @param isOfUser whether the text contains a user's statement
- * @param needsLiterals whether the dialect must write the values into the text, because the driver must not bind them
+ * @param isOfUser whether the SQL contains a user's statement
+ * @param needsLiterals whether the dialect must write the values into the SQL, because the driver must not bind them
  */
 public record Sql(String text, List<? extends @Nullable Object> values, boolean isOfUser, boolean needsLiterals) {
     public Sql(String text, List<? extends @Nullable Object> values, boolean isOfUser) {
@@ -36,7 +36,7 @@ public record Sql(String text, List<? extends @Nullable Object> values, boolean 
         return new Sql(other, values, isOfUser, needsLiterals);
     }
 
-    /** Returns this text with further statements that have no parameters. */
+    /** Appends statements that have no parameters. */
     public Sql followedBy(String statements) {
         return withText(text + "; " + statements);
     }

@@ -5,7 +5,9 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /**
- * One connection of a driver. A session knows no fence, token or retry.
+ * Adapts one connection of a driver, so that the guard can send SQL without knowing that driver. R2DBC, JDBC and Vert.x
+ * each implement it. A session knows nothing of fences, tokens or retries. The guard calls it from any thread, mostly
+ * through {@code MonitoredSession}.
  *
  * @param <C> the driver's type of a connection
  */
@@ -18,13 +20,13 @@ public interface SqlSession<C> extends PhysicalConnection {
         UNKNOWN
     }
 
-    /** The texts that a driver can send prepared, in the round trip of the statements before them. */
+    /** The kinds of SQL with parameters that a driver can send without an additional round trip. */
     enum Binding {
         /** None, because the driver waits for the server's description of each statement with parameters. */
         NONE,
         /** A single statement. The driver may hold the next one back until the reply. */
         STATEMENT,
-        /** Also a text of several statements. */
+        /** Also a SQL string with several statements. */
         SCRIPT
     }
 
@@ -46,7 +48,7 @@ public interface SqlSession<C> extends PhysicalConnection {
     /** Sends statements without parameters until one fails, and emits the last reply. */
     Mono<Reply> sendAll(List<String> statements);
 
-    /** Returns the texts whose parameters cost this driver no further round trip on PostgreSQL. */
+    /** Returns which SQL this driver can send with parameters on PostgreSQL, without an additional round trip. */
     Binding binding();
 
     C connection();
@@ -55,22 +57,22 @@ public interface SqlSession<C> extends PhysicalConnection {
     State state();
 
     /**
-     * Tells whether the driver is known never to go on in another session, as a driver with several hosts does after a
-     * failure or for a read. It says nothing about a proxy, and sends nothing.
+     * Returns whether the driver is known never to switch sessions, as a multi-host driver does after a failure or for
+     * a read. It says nothing about a database proxy, and sends nothing.
      */
     default boolean keepsSession() {
         return false;
     }
 
-    /** Tells whether the connection is still open, without a round trip. */
+    /** Returns whether the connection is still open, without a round trip. */
     Mono<Boolean> isConnected();
 
-    /** Tells whether the session is gone, after an error that the dialect takes for the loss of its connection. */
+    /** Returns whether the session is gone, after an error that the dialect takes for the loss of its connection. */
     default Mono<Boolean> hasEnded() {
         return Mono.just(true);
     }
 
-    /** Returns the connection for a user's work. Each of its requests must pass the gate. */
+    /** Returns a proxy of the connection for a user's work. Each of its requests must pass the barrier. */
     C handle(RequestBarrier barrier);
 
     /** Sends the cancel request of the wire protocol, if there is one. It must hit no statement of a later borrower. */
@@ -79,6 +81,6 @@ public interface SqlSession<C> extends PhysicalConnection {
     /** Opens a second session without waiting for this one, which the protocol has given up. */
     Mono<SqlSession<C>> openSecondSession();
 
-    /** Returns the connection to its pool, or ends it for good, and then runs the callback. */
+    /** Returns the connection to its pool, or evicts it if it is unusable, and then runs the callback. */
     void close(boolean isUnusable, Context context, Runnable then);
 }

@@ -1,8 +1,9 @@
 package io.reactivelock.fencing.internal.text;
 
 /**
- * The effect that one statement of an application can have. The first six kinds are in the order of their weight. A
- * kind only saves work inside a transaction, because each commit is checked whatever has preceded it.
+ * The effect that one SQL statement of an application can have. The dialects derive it from the SQL, and
+ * {@link UserStatement} combines the kinds of several statements. The first six are ordered from the weakest effect to
+ * the strongest. Inside a transaction, a kind only saves work, because each commit is checked regardless.
  */
 public enum StatementKind {
     /** Reads no table and writes nothing, so it may precede the snapshot of its transaction. */
@@ -16,7 +17,7 @@ public enum StatementKind {
 
     WRITE,
 
-    /** Maintenance that the server refuses inside a transaction. */
+    /** Maintenance, such as VACUUM, that the server rejects inside a transaction. */
     MAINTENANCE,
 
     /** A write that may commit by itself, such as the call of a procedure. */

@@ -7,8 +7,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The reading of an application's SQL that is the same in each dialect. Most methods take <em>code</em>: a text in which
- * the dialect has blanked each comment and each quoted text, without moving any other character.
+ * Stateless pattern matching on SQL strings, which both dialects use to classify statements and to qualify the guard's
+ * names. A parameter {@code code} is a SQL string in which the dialect has blanked all comments and quoted strings,
+ * without moving any other character.
  */
 public final class StatementText {
 
@@ -24,9 +25,11 @@ public final class StatementText {
     private static final Pattern CHANGE =
             Pattern.compile("\\b(?:insert|update|delete|merge|into)\\b(?<!for update)", FLAGS);
     private static final Pattern ROW_LOCK = Pattern.compile("\\b(?:update|share)\\b", FLAGS);
+
     /**
-     * A parenthesis after anything but a keyword, an operator or a well-known function. The release of a session's lock
-     * is among those, because a stale holder would otherwise leave that lock on a pooled connection.
+     * Finds a call of a function that may write: a parenthesis after anything but a keyword, an operator or a
+     * well-known function. {@code pg_advisory_unlock} is exempt, because a stale holder would otherwise leave its lock
+     * on a pooled connection.
      */
     private static final Pattern CALL = Pattern.compile(
             "(?:\\.\\s*+\\w*+|(?<![\\w$])(?!(?:select|from|join|on|where|and|or|not|in|exists|any|all|as|by|over|using"
@@ -41,26 +44,26 @@ public final class StatementText {
 
     private static final String GUARD_PREFIX = "fencing_guard";
 
-    /** The place before the name of one of the guard's tables or routines. */
+    /** Matches the position before the name of one of the guard's tables or routines. */
     private static final Pattern GUARD_NAME = Pattern.compile(
             "(?<=\\b(?:FROM|UPDATE|INTO|ONLY) )(?=fencing_guard(?:_operation)?\\b)|(?<![\\w.@])(?=fencing_guard3?_\\w++\\()");
 
     private StatementText() {}
 
-    /** Returns the first word of a text in lower case, or an empty text if there is none. */
+    /** Returns the first word in lower case, or an empty string if there is none. */
     public static String verb(String sql) {
         Matcher start = VERB.matcher(sql);
         return start.lookingAt() ? start.group(1).toLowerCase(Locale.ROOT) : "";
     }
 
-    /** Tells whether the text behind the first word starts with a pattern. */
+    /** Returns whether a pattern matches right after the first word. */
     public static boolean continuesWith(String sql, Pattern rest) {
         Matcher start = VERB.matcher(sql);
         return start.lookingAt()
                 && rest.matcher(sql).region(start.end(), sql.length()).lookingAt();
     }
 
-    /** Tells whether a text plainly commits or rolls back. */
+    /** Returns whether a SQL string obviously commits or rolls back. */
     public static boolean endsTransaction(String sql) {
         return switch (verb(sql)) {
             case "" -> false;
@@ -74,7 +77,7 @@ public final class StatementText {
         return continuesWith(rollback, TO_SAVEPOINT);
     }
 
-    /** Returns the code for a quoted text: a name, because a quoted name can be that of a function. */
+    /** Returns the placeholder for a quoted string. It looks like an identifier, because it may name a function. */
     public static String blankQuoted(int length) {
         return " q" + " ".repeat(length - 2);
     }
@@ -84,7 +87,7 @@ public final class StatementText {
         return Stream.of(code.split(";", -1)).filter(one -> !one.isBlank()).toList();
     }
 
-    /** Returns the kind of the code of a query, which counts as a write unless it is plainly a read. */
+    /** Classifies a query, which counts as a possible write unless it is obviously a read. */
     public static StatementKind ofQuery(String code) {
         if (CHANGE.matcher(code).find()) {
             return StatementKind.WRITE;
@@ -92,7 +95,10 @@ public final class StatementText {
         return ROW_LOCK.matcher(code).find() || CALL.matcher(code).find() ? StatementKind.QUERY : StatementKind.READ;
     }
 
-    /** Puts a schema before each of the guard's names. A user's literal stays as it is, because the code lacks it. */
+    /**
+     * Qualifies each of the guard's names with a schema. Literals stay unchanged, because they are blank in
+     * {@code code}.
+     */
     public static String qualified(String sql, String code, String schema) {
         int at = code.indexOf(GUARD_PREFIX);
         if (at < 0) {
@@ -101,7 +107,7 @@ public final class StatementText {
         StringBuilder qualified = new StringBuilder(sql.length() + 2 * schema.length());
         Matcher name = GUARD_NAME.matcher(code).useTransparentBounds(true);
         int copied = 0;
-        // A search with the pattern would look behind each character of the text.
+        // A search with the pattern would look behind each character of the SQL.
         for (; at >= 0; at = code.indexOf(GUARD_PREFIX, at + 1)) {
             if (name.region(at, code.length()).lookingAt()) {
                 qualified.append(sql, copied, at).append(schema).append('.');

@@ -6,17 +6,19 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effects of a text or a batch that an application sends on its own connection. Immutable.
+ * A summary of what an application's SQL string or batch can do to its transaction. {@code Dialect.read} builds it, and
+ * fenced connections use it to choose the guard's steps before and after the request. Immutable.
  *
- * @param weight the heaviest kind of its statements, from {@code SETTING} to {@code PROCEDURE}
+ * @param weight the strongest kind of its statements, from {@code SETTING} to {@code PROCEDURE}
  * @param kinds the kinds of all its statements
  * @param boundary its last {@code BEGIN}, {@code COMMIT} or {@code ROLLBACK}, if it has one
  * @param hasOpenWork whether a statement that may write follows its last commit or rollback, or its start
  * @param worksAfterEnd whether a statement that may write follows any of its commits or rollbacks
  * @param rollsBackAutoCommitWrite whether it rolls back a write that no {@code BEGIN} of its own has preceded
- * @param asksForCounts whether it asks the server for the row counts of the statement before it
- * @param isSeveral whether it is a batch, or a text with more than one statement
- * @param setsRepeatableRead whether the level that it sets for one transaction on MySQL is that one, if it sets any
+ * @param asksForCounts whether it calls MySQL's {@code ROW_COUNT()} or {@code FOUND_ROWS()}
+ * @param isSeveral whether it is a batch, or a SQL string with more than one statement
+ * @param setsRepeatableRead whether its {@code SET TRANSACTION} on MySQL chooses REPEATABLE READ, or null if it sets
+ *     no level
  */
 public record UserStatement(
         StatementKind weight,
@@ -95,7 +97,7 @@ public record UserStatement(
         return kinds.contains(kind);
     }
 
-    /** Tells whether all statements are of one kind. */
+    /** Returns whether all statements are of one kind. */
     public boolean isOnly(StatementKind kind) {
         return kinds.size() == 1 && has(kind);
     }
@@ -104,17 +106,17 @@ public record UserStatement(
         return weight.compareTo(StatementKind.QUERY) >= 0;
     }
 
-    /** Tells whether one of the statements commits or rolls back. */
+    /** Returns whether one of the statements commits or rolls back. */
     public boolean ends() {
         return has(StatementKind.COMMIT) || has(StatementKind.ROLLBACK);
     }
 
-    /** Tells whether the statements leave a transaction of their own open. */
+    /** Returns whether the statements leave a transaction of their own open. */
     public boolean opens() {
         return boundary == StatementKind.BEGIN;
     }
 
-    /** Returns the mode of auto-commit that the only statement sets, or null for any other text. */
+    /** Returns the mode of auto-commit that the only statement sets, or null for any other SQL. */
     public @Nullable Boolean autoCommit() {
         boolean isSwitch = has(StatementKind.AUTO_COMMIT_ON) || has(StatementKind.AUTO_COMMIT_OFF);
         return (isSwitch && kinds.size() == 1) ? has(StatementKind.AUTO_COMMIT_ON) : null;
@@ -124,17 +126,17 @@ public record UserStatement(
         return Boolean.TRUE.equals(autoCommit());
     }
 
-    /** Tells whether a transaction can end or begin with these statements. */
+    /** Returns whether a transaction can end or begin with these statements. */
     public boolean mayChangeTransaction() {
         return boundary != null || weight == StatementKind.PROCEDURE;
     }
 
-    /** Tells whether these statements can go to a session in auto-commit without any step of the guard. */
+    /** Returns whether these statements can go to a session in auto-commit without any step of the guard. */
     public boolean isPlain() {
         return !mayWrite() && !has(StatementKind.BEGIN);
     }
 
-    /** Tells whether a transaction must have entered before these statements. Otherwise it may do so at its commit. */
+    /** Returns whether the entry check must precede these statements. Otherwise it can wait until the commit. */
     public boolean needsEntry(boolean isReadOnly) {
         return weight.compareTo(isReadOnly ? StatementKind.WRITE : StatementKind.READ) >= 0;
     }
