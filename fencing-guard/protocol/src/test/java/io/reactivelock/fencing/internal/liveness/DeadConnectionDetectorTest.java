@@ -65,7 +65,7 @@ class DeadConnectionDetectorTest {
     });
 
     private final SqlSession<?> session = scripted(SqlSession.class, (method, arguments) -> switch (method) {
-        case "wire" -> Optional.of(wire);
+        case "socket" -> Optional.of(wire);
         case "cut" -> events.add("cut");
         case "close" -> {
             ((Runnable) arguments[2]).run();
@@ -80,7 +80,7 @@ class DeadConnectionDetectorTest {
     private DeadConnectionDetector detector(Duration limit) {
         ProbeSource<?> pool = scripted(ProbeSource.class, (method, arguments) -> switch (method) {
             case "source" -> source;
-            case "beside" -> login();
+            case "connectOutsidePool" -> login();
             default -> throw new AssertionError("the detector has called " + method);
         });
         SessionInspector inspector = (other, silent, seconds) -> {
