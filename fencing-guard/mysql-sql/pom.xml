@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.fencing.mysql.internal</module.name>
+    <sql.package>mysql</sql.package>
   </properties>
 
   <dependencies>
@@ -22,4 +23,13 @@
       <version>${project.version}</version>
     </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-antrun-plugin</artifactId>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -1,0 +1,67 @@
+-- The tables and procedures of the fencing guard, for MySQL 8.0 and MariaDB 10.11 and newer. The build concatenates the
+-- files of src/main/sql in name order into fencing_guard.sql. The script is repeatable: it changes no row, and replaces
+-- no procedure. A changed procedure therefore needs a new name, such as check_2. A name without a number can still be
+-- current. Each procedure comes after those that it calls, because a running client may call it as soon as it exists.
+--
+-- called by                  procedures (fencing_guard_...)
+-- -------------------------  ------------------------------------------------------------------------------------------
+-- this release               fence_off_3, check_2, begin_2, open, commit, enter, enter_2, enter_one, hold, hold_2,
+--                            after_statement, leave, locate
+-- this release, as shortcut  quick_enter (for enter), quick_commit (for hold), quick_begin (for enter_one and begin_2)
+-- this release, as fallback  advance_2, fence_off_2, check, begin
+-- operators and users        raise_2, clean_2
+-- only older releases        advance, fence_off, quick_advance, raise, clean
+-- other procedures           all the rest
+--
+-- The shortcuts are optional. They handle the common case of one valid lease and no other session on its resource, and
+-- pass every other case to a general procedure. They have few nested calls and variables, because each costs time.
+--
+-- There are no functions and no triggers, because a server with a binary log forbids them to an ordinary user.
+--
+-- A procedure keeps the sql_mode of its creation, so the script sets one and restores that of the session. Liquibase
+-- does not know DELIMITER: with stripComments, it takes the lines between the hash signs for a comment.
+# /*
+DELIMITER //
+# */
+SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_TABLES,NO_ENGINE_SUBSTITUTION'
+//
+
+-- One row per resource, with the highest token and its holder. The row with the empty name is the floor: a new resource
+-- must start above it. Each check writes the last three columns. Times are in UTC.
+CREATE TABLE IF NOT EXISTS fencing_guard (
+    resource      VARBINARY(1536) NOT NULL PRIMARY KEY,
+    token         BIGINT          NOT NULL,
+    holder        BINARY(16)      NOT NULL,
+    advanced_at   DATETIME(6)     NOT NULL,
+    check_id      BIGINT UNSIGNED,
+    check_session BIGINT UNSIGNED,
+    check_until   DATETIME(6),
+    UNIQUE KEY fencing_guard_lease (resource, token DESC, holder)
+) ENGINE = InnoDB ROW_FORMAT = DYNAMIC
+//
+
+-- Adds the index fencing_guard_lease to the table of an older release. InnoDB locks index entries separately from their
+-- rows. Changing a token or holder needs the entry, in any release, but a write with the same token does not. MariaDB
+-- also locks the gap before an entry. The tokens descend, so that a neighbour's advance stays out of that gap.
+SET @reactive_lock_index = IF(EXISTS (SELECT 1 FROM information_schema.STATISTICS WHERE TABLE_SCHEMA = DATABASE()
+    AND TABLE_NAME = 'fencing_guard' AND INDEX_NAME = 'fencing_guard_lease'), 'DO 0',
+    'CREATE UNIQUE INDEX fencing_guard_lease ON fencing_guard (resource, token DESC, holder)')
+//
+PREPARE reactive_lock_index FROM @reactive_lock_index
+//
+EXECUTE reactive_lock_index
+//
+DEALLOCATE PREPARE reactive_lock_index
+//
+
+-- The ids of completed operations, with the token of the holder if there was one. Old rows may be deleted.
+CREATE TABLE IF NOT EXISTS fencing_guard_operation (
+    resource  VARBINARY(1536) NOT NULL,
+    operation VARBINARY(1536) NOT NULL,
+    token     BIGINT,
+    done_at   DATETIME(6)     NOT NULL,
+    result    TEXT CHARACTER SET utf8mb4,
+    PRIMARY KEY (resource, operation),
+    KEY fencing_guard_operation_age (done_at)
+) ENGINE = InnoDB ROW_FORMAT = DYNAMIC
+//

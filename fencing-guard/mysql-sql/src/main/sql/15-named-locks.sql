@@ -1,0 +1,83 @@
+
+-- NAMED LOCKS
+-- An application transaction "enters" a resource by taking one of its 32 named locks (GET_LOCK), called an entry. The
+-- next holder finds the session by that lock, and terminates it if it does not finish. A statement that can commit,
+-- such as a procedure call or DDL, also takes one of a second set of 32 locks, which outlasts its commits.
+
+-- Returns the name prefixes of a resource's two sets of named locks. A lock's name is a prefix and a number up to 31.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_name_entries(
+    p_resource VARBINARY(1536), OUT p_transactions VARCHAR(64) CHARACTER SET ascii,
+    OUT p_statements VARCHAR(64) CHARACTER SET ascii)
+SQL SECURITY INVOKER
+BEGIN
+    SET p_transactions = CONCAT('fencing_guard ', LEFT(SHA2(CONCAT(HEX(DATABASE()), ' ', HEX(p_resource)), 256), 40), ' ');
+    SET p_statements = CONCAT(p_transactions, 's');
+END
+//
+
+-- Returns a session that holds a lock of the set, or NULL. One expression is cheaper than a loop.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_find_entry(
+    p_entries VARCHAR(64) CHARACTER SET ascii, OUT p_session BIGINT UNSIGNED)
+SQL SECURITY INVOKER
+BEGIN
+    SET p_session = COALESCE(
+        IS_USED_LOCK(CONCAT(p_entries, 0)), IS_USED_LOCK(CONCAT(p_entries, 1)), IS_USED_LOCK(CONCAT(p_entries, 2)),
+        IS_USED_LOCK(CONCAT(p_entries, 3)), IS_USED_LOCK(CONCAT(p_entries, 4)), IS_USED_LOCK(CONCAT(p_entries, 5)),
+        IS_USED_LOCK(CONCAT(p_entries, 6)), IS_USED_LOCK(CONCAT(p_entries, 7)), IS_USED_LOCK(CONCAT(p_entries, 8)),
+        IS_USED_LOCK(CONCAT(p_entries, 9)), IS_USED_LOCK(CONCAT(p_entries, 10)), IS_USED_LOCK(CONCAT(p_entries, 11)),
+        IS_USED_LOCK(CONCAT(p_entries, 12)), IS_USED_LOCK(CONCAT(p_entries, 13)), IS_USED_LOCK(CONCAT(p_entries, 14)),
+        IS_USED_LOCK(CONCAT(p_entries, 15)), IS_USED_LOCK(CONCAT(p_entries, 16)), IS_USED_LOCK(CONCAT(p_entries, 17)),
+        IS_USED_LOCK(CONCAT(p_entries, 18)), IS_USED_LOCK(CONCAT(p_entries, 19)), IS_USED_LOCK(CONCAT(p_entries, 20)),
+        IS_USED_LOCK(CONCAT(p_entries, 21)), IS_USED_LOCK(CONCAT(p_entries, 22)), IS_USED_LOCK(CONCAT(p_entries, 23)),
+        IS_USED_LOCK(CONCAT(p_entries, 24)), IS_USED_LOCK(CONCAT(p_entries, 25)), IS_USED_LOCK(CONCAT(p_entries, 26)),
+        IS_USED_LOCK(CONCAT(p_entries, 27)), IS_USED_LOCK(CONCAT(p_entries, 28)), IS_USED_LOCK(CONCAT(p_entries, 29)),
+        IS_USED_LOCK(CONCAT(p_entries, 30)), IS_USED_LOCK(CONCAT(p_entries, 31)));
+END
+//
+
+-- A faster fencing_guard_find_entry. The prefix is binary, because MySQL would convert a character string 32 times.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_quick_find(p_names VARBINARY(64), OUT p_session BIGINT UNSIGNED)
+SQL SECURITY INVOKER
+BEGIN
+    SET p_session = COALESCE(
+        IS_USED_LOCK(CONCAT(p_names, '0')), IS_USED_LOCK(CONCAT(p_names, '1')), IS_USED_LOCK(CONCAT(p_names, '2')),
+        IS_USED_LOCK(CONCAT(p_names, '3')), IS_USED_LOCK(CONCAT(p_names, '4')), IS_USED_LOCK(CONCAT(p_names, '5')),
+        IS_USED_LOCK(CONCAT(p_names, '6')), IS_USED_LOCK(CONCAT(p_names, '7')), IS_USED_LOCK(CONCAT(p_names, '8')),
+        IS_USED_LOCK(CONCAT(p_names, '9')), IS_USED_LOCK(CONCAT(p_names, '10')), IS_USED_LOCK(CONCAT(p_names, '11')),
+        IS_USED_LOCK(CONCAT(p_names, '12')), IS_USED_LOCK(CONCAT(p_names, '13')), IS_USED_LOCK(CONCAT(p_names, '14')),
+        IS_USED_LOCK(CONCAT(p_names, '15')), IS_USED_LOCK(CONCAT(p_names, '16')), IS_USED_LOCK(CONCAT(p_names, '17')),
+        IS_USED_LOCK(CONCAT(p_names, '18')), IS_USED_LOCK(CONCAT(p_names, '19')), IS_USED_LOCK(CONCAT(p_names, '20')),
+        IS_USED_LOCK(CONCAT(p_names, '21')), IS_USED_LOCK(CONCAT(p_names, '22')), IS_USED_LOCK(CONCAT(p_names, '23')),
+        IS_USED_LOCK(CONCAT(p_names, '24')), IS_USED_LOCK(CONCAT(p_names, '25')), IS_USED_LOCK(CONCAT(p_names, '26')),
+        IS_USED_LOCK(CONCAT(p_names, '27')), IS_USED_LOCK(CONCAT(p_names, '28')), IS_USED_LOCK(CONCAT(p_names, '29')),
+        IS_USED_LOCK(CONCAT(p_names, '30')), IS_USED_LOCK(CONCAT(p_names, '31')));
+END
+//
+
+-- Takes a free lock of the set, unless this session has one. Some versions of Galera have no named locks.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_take_entry(p_entries VARCHAR(64) CHARACTER SET ascii, OUT p_taken BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_place INT DEFAULT 0;
+    DECLARE EXIT HANDLER FOR 1235 SET p_taken = FALSE;
+    SET p_taken = COALESCE(INSTR(@fencing_guard_entries, p_entries) > 0, FALSE);
+    WHILE NOT p_taken AND v_place < 32 DO
+        IF GET_LOCK(CONCAT(p_entries, v_place), 0) THEN
+            SET @fencing_guard_entries = CONCAT(p_entries, v_place, ',', COALESCE(@fencing_guard_entries, '')),
+                p_taken = TRUE;
+        END IF;
+        SET v_place = v_place + 1;
+    END WHILE;
+END
+//
+
+-- Tells whether a fence is still at or below a token. Call it outside a transaction.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_is_below(p_resource VARBINARY(1536), p_up_to BIGINT, OUT p_is_below BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    START TRANSACTION;
+    SELECT COUNT(*) INTO p_is_below FROM fencing_guard WHERE resource = p_resource AND token <= p_up_to;
+    COMMIT AND NO CHAIN NO RELEASE;
+END
+//

@@ -1,0 +1,260 @@
+
+-- GUARD TRANSACTIONS
+-- The procedures behind the guard's write, lockAndWrite and check. They check the token at the start, and keep the
+-- fence row locked until the transaction ends.
+
+-- Checks a token and locks the fence, like fencing_guard_pass. A higher token that was never advanced raises the fence
+-- here, so the running statements of earlier holders are terminated too.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_pass_2(
+    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT,
+    INOUT p_ended MEDIUMTEXT CHARACTER SET ascii)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_found BIGINT;
+    UPDATE fencing_guard FORCE INDEX (PRIMARY)
+    SET check_id = COALESCE(CAST(@fencing_guard_check AS UNSIGNED), UUID_SHORT()), check_session = CONNECTION_ID(),
+        check_until = UTC_TIMESTAMP(6) + INTERVAL p_lease_millis * 1000 MICROSECOND
+    WHERE resource = p_resource AND token = p_token AND holder = p_holder;
+    IF ROW_COUNT() < 1 THEN
+        CALL fencing_guard_require_primary();
+        SELECT MAX(token) INTO v_found FROM fencing_guard FORCE INDEX (PRIMARY) WHERE resource = p_resource FOR UPDATE;
+        CALL fencing_guard_pass(p_resource, p_token, p_holder, p_lease_millis);
+        IF v_found < p_token THEN
+            CALL fencing_guard_stop_statements_2(p_resource, @@session.innodb_lock_wait_timeout, p_ended);
+        END IF;
+    END IF;
+END
+//
+
+-- Checks a token in the caller's transaction, and leaves no setting behind. An error replaces that transaction with a
+-- read-only one, so that a caller who ignores the error cannot write. A nested lock call first sets
+-- @fencing_guard_turn, because its snapshot must also show the commits of earlier nested calls, which have the same
+-- token.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_check_2(
+    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT, p_lock_seconds INT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_timeout BIGINT DEFAULT @@session.innodb_lock_wait_timeout;
+    DECLARE v_token, v_seen_token BIGINT;
+    DECLARE v_until, v_seen_until DATETIME(6);
+    DECLARE v_ended MEDIUMTEXT CHARACTER SET ascii DEFAULT '';
+    DECLARE v_is_turn BOOLEAN DEFAULT @fencing_guard_turn IS NOT NULL;
+    IF v_is_turn THEN
+        SET @fencing_guard_turn = NULL;
+    END IF;
+    BEGIN
+        -- in auto-commit, a savepoint ends with its own statement
+        DECLARE EXIT HANDLER FOR 1305
+            SIGNAL SQLSTATE 'FG003' SET MYSQL_ERRNO = 31103, MESSAGE_TEXT = 'no transaction is open';
+        SAVEPOINT fencing_guard_probe;
+        RELEASE SAVEPOINT fencing_guard_probe;
+    END;
+    IF VERSION() NOT LIKE '%MariaDB%' THEN
+        -- MySQL detaches a prepared XA transaction from its session, which then serves other work. The check of such a
+        -- transaction gets a deadline in 100 years, so that no release ends that session. The probe always fails: for
+        -- its unknown id inside an XA transaction, and for the state outside.
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1397 SET p_lease_millis = 3155760000000;
+            DECLARE EXIT HANDLER FOR 1399 BEGIN END;
+            XA END 'fencing_guard_probe';
+        END;
+    END IF;
+    BEGIN
+        DECLARE CONTINUE HANDLER FOR NOT FOUND BEGIN END;
+        DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+            ROLLBACK AND NO CHAIN NO RELEASE;
+            START TRANSACTION READ ONLY;
+            SET @@session.innodb_lock_wait_timeout = v_timeout;
+            RESIGNAL;
+        END;
+        SET @@session.innodb_lock_wait_timeout = LEAST(v_timeout, p_lock_seconds);
+        -- a locking read returns the newest row, and a plain read returns the snapshot that the caller will see
+        SELECT token, check_until INTO v_token, v_until FROM fencing_guard WHERE resource = p_resource FOR UPDATE;
+        SELECT token, check_until INTO v_seen_token, v_seen_until FROM fencing_guard WHERE resource = p_resource;
+        CALL fencing_guard_pass_2(p_resource, p_token, p_holder, p_lease_millis, v_ended);
+        -- A statement that was stopped just now can have committed since the snapshot.
+        IF NOT (v_seen_token <=> v_token) OR ((p_token > v_token OR v_is_turn) AND NOT (v_seen_until <=> v_until))
+            OR LENGTH(v_ended) > 0 THEN
+            SIGNAL SQLSTATE 'FG004' SET MYSQL_ERRNO = 31104,
+                MESSAGE_TEXT = 'the snapshot of the transaction can lack writes of an earlier holder; begin again';
+        END IF;
+        SET @@session.innodb_lock_wait_timeout = v_timeout;
+    END;
+END
+//
+
+-- Begins a guard transaction, checks the token, and records the operation unless it is empty. It turns auto-commit off,
+-- so that statements after an unexpected end of the transaction are not committed. After an error other than 1568, the
+-- client rolls back and resets the session. The reply's first column is 1 if the work must run or else 0, followed by
+-- the session's address for KILL. The second lists the terminated sessions.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_begin_2(
+    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT, p_lock_seconds INT,
+    p_idle_seconds INT, p_operation VARBINARY(1536))
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_first INT DEFAULT 1;
+    DECLARE v_ended MEDIUMTEXT CHARACTER SET ascii DEFAULT '';
+    BEGIN
+        DECLARE EXIT HANDLER FOR 1305 BEGIN END;
+        SAVEPOINT fencing_guard_probe;
+        RELEASE SAVEPOINT fencing_guard_probe;
+        SIGNAL SQLSTATE '25001' SET MYSQL_ERRNO = 1568, MESSAGE_TEXT = 'a transaction is already open';
+    END;
+    SET @fencing_guard_idle = @@session.wait_timeout, @fencing_guard_wait = @@session.innodb_lock_wait_timeout,
+        @fencing_guard_check = UUID_SHORT(), @@session.autocommit = 0,
+        @@session.wait_timeout = LEAST(CAST(@@session.wait_timeout AS SIGNED), p_idle_seconds),
+        @@session.innodb_lock_wait_timeout = LEAST(CAST(@@session.innodb_lock_wait_timeout AS SIGNED), p_lock_seconds);
+    CALL fencing_guard_pass_2(p_resource, p_token, p_holder, p_lease_millis, v_ended);
+    IF LENGTH(p_operation) > 0 THEN
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1062 SET v_first = 0;
+            INSERT INTO fencing_guard_operation (resource, operation, token, done_at)
+            VALUES (p_resource, p_operation, p_token, UTC_TIMESTAMP(6));
+        END;
+    END IF;
+    SAVEPOINT fencing_guard;
+    SELECT CONCAT_WS(' ', v_first, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun,
+        CONCAT(',', v_ended) AS ended;
+END
+//
+
+-- Advances a fence and begins a guard transaction, so that lockAndWrite needs only one commit. It replies like
+-- fencing_guard_begin_2. If the fence stays locked, a session has entered, or the token is not higher, it calls
+-- fencing_guard_advance_3 instead and begins nothing. The client sees that reply, and calls fencing_guard_begin_2.
+-- Do not call it in a cluster, where only a committed advance proves that this node has the last holder's writes.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_quick_begin(
+    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT, p_lock_seconds INT,
+    p_idle_seconds INT, p_grace_millis INT)
+SQL SECURITY INVOKER
+whole: BEGIN
+    -- as in fencing_guard_name_entries
+    DECLARE v_names VARBINARY(64)
+        DEFAULT CONCAT('fencing_guard ', LEFT(SHA2(CONCAT(HEX(DATABASE()), ' ', HEX(p_resource)), 256), 40), ' ');
+    DECLARE v_transaction, v_statement BIGINT UNSIGNED;
+    DECLARE v_is_new BOOLEAN;
+    BEGIN
+        DECLARE EXIT HANDLER FOR 1305 BEGIN END;
+        SAVEPOINT fencing_guard_probe;
+        RELEASE SAVEPOINT fencing_guard_probe;
+        SIGNAL SQLSTATE '25001' SET MYSQL_ERRNO = 1568, MESSAGE_TEXT = 'a transaction is already open';
+    END;
+    SET @fencing_guard_idle = @@session.wait_timeout, @fencing_guard_wait = @@session.innodb_lock_wait_timeout,
+        @fencing_guard_check = UUID_SHORT(), @@session.autocommit = 0, @@session.innodb_lock_wait_timeout = 1,
+        @@session.wait_timeout = LEAST(CAST(@@session.wait_timeout AS SIGNED), p_idle_seconds);
+    attempt: BEGIN
+        -- a snapshot conflict, a fence that is not lower, a deadlock, or no access to fencing_guard_quick_find
+        DECLARE EXIT HANDLER FOR 1020, 1062, 1213, 1305, 1370 BEGIN END;
+        -- this wait counts as the first round of fencing_guard_change_2
+        DECLARE EXIT HANDLER FOR 1205 BEGIN
+            ROLLBACK AND NO CHAIN NO RELEASE;
+            CALL fencing_guard_end_check(p_resource, p_token - 1);
+            SET p_lock_seconds = LEAST(CAST(@fencing_guard_wait AS SIGNED), p_lock_seconds) - 1, p_grace_millis = 0;
+        END;
+        -- The check columns let the next holder, of any release, terminate this session if it pauses.
+        UPDATE fencing_guard FORCE INDEX (PRIMARY)
+        SET token = p_token, holder = p_holder, advanced_at = UTC_TIMESTAMP(6),
+            check_id = CAST(@fencing_guard_check AS UNSIGNED), check_session = CONNECTION_ID(),
+            check_until = UTC_TIMESTAMP(6) + INTERVAL p_lease_millis * 1000 MICROSECOND
+        WHERE resource = p_resource AND token < p_token;
+        IF ROW_COUNT() < 1 THEN
+            -- A new fence commits separately. Otherwise the locks on the index gap and on the floor would last as long
+            -- as the work, and block other new resources and the cleanup.
+            ROLLBACK AND NO CHAIN NO RELEASE;
+            SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+            START TRANSACTION;
+            SELECT COUNT(*) INTO v_is_new FROM fencing_guard FORCE INDEX (PRIMARY)
+            WHERE resource = '' AND token < p_token LOCK IN SHARE MODE;
+            IF NOT v_is_new THEN
+                LEAVE attempt;
+            END IF;
+            INSERT INTO fencing_guard (resource, token, holder, advanced_at)
+            VALUES (p_resource, p_token, p_holder, UTC_TIMESTAMP(6));
+        END IF;
+        -- The search must follow the write, which keeps further statements from passing their check.
+        CALL fencing_guard_quick_find(v_names, v_transaction);
+        CALL fencing_guard_quick_find(CONCAT(v_names, 's'), v_statement);
+        IF v_transaction IS NULL AND v_statement IS NULL AND CONCAT(@@read_only) IN ('0', 'OFF') THEN
+            IF v_is_new THEN
+                COMMIT AND NO CHAIN NO RELEASE;
+                UPDATE fencing_guard FORCE INDEX (PRIMARY)
+                SET check_id = CAST(@fencing_guard_check AS UNSIGNED), check_session = CONNECTION_ID(),
+                    check_until = UTC_TIMESTAMP(6) + INTERVAL p_lease_millis * 1000 MICROSECOND
+                WHERE resource = p_resource AND token = p_token AND holder = p_holder;
+                IF ROW_COUNT() < 1 THEN
+                    LEAVE attempt;
+                END IF;
+            END IF;
+            SET @@session.innodb_lock_wait_timeout = LEAST(CAST(@fencing_guard_wait AS SIGNED), p_lock_seconds);
+            SAVEPOINT fencing_guard;
+            SELECT CONCAT_WS(' ', 1, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun;
+            LEAVE whole;
+        END IF;
+    END attempt;
+    ROLLBACK AND NO CHAIN NO RELEASE;
+    SET @@session.autocommit = 1, @@session.wait_timeout = @fencing_guard_idle,
+        @@session.innodb_lock_wait_timeout = @fencing_guard_wait;
+    CALL fencing_guard_advance_3(p_resource, p_token, p_holder, p_lock_seconds, p_grace_millis);
+END whole
+//
+
+-- Begins a guard transaction without a fence, and records the operation unless it is empty. With p_restart, it first
+-- rolls back the transaction of an earlier call. An operation waits p_wait_seconds for a running attempt. It replies
+-- like fencing_guard_begin_2, except that the second column tells whether the lock timeout is exactly p_lock_seconds.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_open(
+    p_restart INT, p_level VARBINARY(16), p_lock_seconds INT, p_idle_seconds INT, p_resource VARBINARY(1536),
+    p_operation VARBINARY(1536), p_wait_seconds INT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_first INT DEFAULT 1;
+    DECLARE v_timeout BIGINT DEFAULT LEAST(CAST(@@session.innodb_lock_wait_timeout AS SIGNED), p_lock_seconds);
+    IF p_restart THEN
+        ROLLBACK AND NO CHAIN NO RELEASE;
+    ELSE
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1305 BEGIN END;
+            SAVEPOINT fencing_guard_probe;
+            RELEASE SAVEPOINT fencing_guard_probe;
+            SIGNAL SQLSTATE '25001' SET MYSQL_ERRNO = 1568, MESSAGE_TEXT = 'a transaction is already open';
+        END;
+        SET @fencing_guard_idle = @@session.wait_timeout, @fencing_guard_wait = @@session.innodb_lock_wait_timeout,
+            @@session.autocommit = 0,
+            @@session.wait_timeout = LEAST(CAST(@@session.wait_timeout AS SIGNED), p_idle_seconds);
+    END IF;
+    IF p_level = 'READ_COMMITTED' THEN
+        SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+    ELSEIF p_level = 'SERIALIZABLE' THEN
+        SET TRANSACTION ISOLATION LEVEL SERIALIZABLE;
+    ELSEIF p_level = 'REPEATABLE_READ' THEN
+        SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;
+    ELSEIF p_level = 'READ_UNCOMMITTED' THEN
+        SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED;
+    END IF;
+    START TRANSACTION;
+    IF LENGTH(p_operation) > 0 THEN
+        BEGIN
+            DECLARE EXIT HANDLER FOR 1062 SET v_first = 0;
+            SET @@session.innodb_lock_wait_timeout = p_wait_seconds;
+            INSERT INTO fencing_guard_operation (resource, operation, done_at)
+            VALUES (p_resource, p_operation, UTC_TIMESTAMP(6));
+        END;
+    END IF;
+    SET @@session.innodb_lock_wait_timeout = v_timeout;
+    SAVEPOINT fencing_guard;
+    SELECT CONCAT_WS(' ', v_first, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun,
+        IF(v_timeout = p_lock_seconds, 'exact', 'shorter') AS timeout;
+END
+//
+
+-- Commits a guard transaction, and restores the session's settings. It fails if the work has ended that transaction,
+-- because the savepoint has ended with it.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_commit()
+SQL SECURITY INVOKER
+BEGIN
+    RELEASE SAVEPOINT fencing_guard;
+    COMMIT AND NO CHAIN NO RELEASE;
+    SET @@session.autocommit = 1, @@session.wait_timeout = @fencing_guard_idle,
+        @@session.innodb_lock_wait_timeout = @fencing_guard_wait,
+        @fencing_guard_idle = NULL, @fencing_guard_wait = NULL, @fencing_guard_check = NULL;
+    SELECT 'committed' AS outcome;
+END
+//
