@@ -17,11 +17,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The guard's tables, indexes and procedures. Only missing objects are created, because even {@code IF NOT EXISTS} waits for the
- * users of an existing one. Immutable.
+ * Reads the guard's tables, indexes and procedures from {@code fencing_guard.sql}, and compares them with a database's
+ * for {@code createSchema} and {@code verifySchema}. It sends nothing. Only missing objects are created, because even
+ * {@code IF NOT EXISTS} waits for the users of an existing one. Immutable.
  */
 public final class MySqlSchema {
-    /** Replies with one text for each object that the session can use. Only InnoDB tables count. */
+    /** Lists the name of each object that the session can use. Only InnoDB tables count. */
     public static final String EXISTING = "SELECT CONVERT(TABLE_NAME USING utf8mb4) FROM information_schema.TABLES"
             + " WHERE TABLE_SCHEMA = DATABASE() AND TABLE_NAME LIKE 'fencing%' AND ENGINE = 'InnoDB'"
             + " UNION ALL SELECT CONVERT(ROUTINE_NAME USING utf8mb4) FROM information_schema.ROUTINES"
@@ -35,7 +36,7 @@ public final class MySqlSchema {
     /** The start of the names of the optional procedures, which do the usual case with less work for the server. */
     public static final String SHORTCUT = "fencing_guard_quick_";
 
-    /** The empty procedure with which an administrator forbids the ending of sessions. */
+    /** The empty procedure with which an administrator disables session termination. */
     public static final String SWITCH = "fencing_guard_ends_no_session";
 
     /** The procedures that release 2027-01-01 added. Without them, the guard calls those of the release before. */
@@ -64,7 +65,7 @@ public final class MySqlSchema {
     private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
     private static final String INDEX = "fencing_guard_lease";
 
-    /** A table or procedure, or the text with which the script adds an index to the table of an earlier release. */
+    /** A table or procedure, or the statement that adds an index to the table of an earlier release. */
     private static final Pattern OBJECT = Pattern.compile(
             "^CREATE \\w+ IF NOT EXISTS (\\w+).*?(?=^//$)|CREATE UNIQUE INDEX (\\w+)[^']*",
             Pattern.MULTILINE | Pattern.DOTALL);
@@ -87,21 +88,21 @@ public final class MySqlSchema {
      */
     public List<String> create(Collection<String> existing) {
         return missing(existing).stream()
-                // a new table comes with its index, so its creator needs no right to add one
+                // a new table comes with its index, so its creator needs no privilege to add one
                 .filter(name -> !name.equals(INDEX) || existing.contains("fencing_guard"))
                 .map(OBJECTS::get)
                 .toList();
     }
 
     /** Throws a permanent exception if an object is missing from the reply of {@link #EXISTING}. */
-    public void verify(String what, Collection<String> existing) {
+    public void verify(String description, Collection<String> existing) {
         List<String> missing = required(existing);
         if (!missing.isEmpty()) {
             FailureReason reason =
                     existing.contains("fencing_guard") ? FailureReason.SCHEMA_INCOMPLETE : FailureReason.SCHEMA_ABSENT;
             throw reason.attachTo(new FencingGuardException(
                     Kind.PERMANENT,
-                    what + ": run createSchema() or its SQL script: " + missing.get(0)
+                    description + ": run createSchema() or its SQL script: " + missing.get(0)
                             + " is missing, is not granted to this user, or does not use InnoDB",
                     null));
         }

@@ -10,30 +10,33 @@ import java.time.Duration;
 import java.util.HexFormat;
 import java.util.Objects;
 
-/** Validation and encoding of the guard's arguments. */
+/**
+ * Validates the names and tokens that users pass to the guard, and encodes them as SQL parameters. The classes that
+ * build MySQL statements call it on the user's thread, so invalid input throws before anything is sent.
+ */
 final class MySqlArguments {
     private static final int MAX_LENGTH = 512;
 
-    /** Differs from the holder of a fenced-off row, which is zero. Spells "nobody". */
+    /** Replaces a token's zero holder, which would match a row after {@code fenceOff}. The bytes spell "nobody". */
     private static final String PRESENTED_NOBODY = "000000000000000000006e6f626f6479";
 
     private MySqlArguments() {}
 
     /** Validates a name, and returns it as a parameter for {@code UNHEX(?)}. */
-    static String name(String what, String name) {
-        requireName(what, name);
+    static String name(String description, String name) {
+        requireName(description, name);
         return hex(name);
     }
 
-    static void requireName(String what, String name) {
-        if (Objects.requireNonNull(name, what).isEmpty() || name.length() > MAX_LENGTH) {
+    static void requireName(String description, String name) {
+        if (Objects.requireNonNull(name, description).isEmpty() || name.length() > MAX_LENGTH) {
             throw new IllegalArgumentException(
-                    what + " must have 1 to " + MAX_LENGTH + " characters, but had " + name.length());
+                    description + " must have 1 to " + MAX_LENGTH + " characters, but had " + name.length());
         }
-        Checks.validUnicode(what, name);
+        Checks.validUnicode(description, name);
     }
 
-    /** Returns a text as a parameter for {@code UNHEX(?)}. */
+    /** Encodes a string as a parameter for {@code UNHEX(?)}. */
     static String hex(String text) {
         return HexFormat.of().formatHex(text.getBytes(UTF_8));
     }
@@ -56,10 +59,10 @@ final class MySqlArguments {
         requireToken("token", token.value());
     }
 
-    static void requireToken(String what, long value) {
+    static void requireToken(String description, long value) {
         if (value < 1 || value > PostgresFence.MAX_TOKEN) {
             throw new IllegalArgumentException(
-                    what + " must be 1 to " + PostgresFence.MAX_TOKEN + ", but was " + value);
+                    description + " must be 1 to " + PostgresFence.MAX_TOKEN + ", but was " + value);
         }
     }
 

@@ -1,94 +1,107 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.TransactionFence.AfterStatement;
-import io.reactivelock.fencing.internal.mysql.MySqlEntryCalls.Left;
+import io.reactivelock.fencing.internal.mysql.MySqlLeaseChecker.OpenTransaction;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The step after a statement that ran with auto-commit off, where the bare session would have it on. The text decides
- * if it ran to its end and has no procedure. Otherwise the server shows which transaction is open:
+ * Decides whether to commit (COMMIT), roll back and release the named locks (LEAVE), or keep the transaction open
+ * (STAY) after an application's statement. The guard turns auto-commit off so that it can check each commit, and this
+ * decision gives the result that the plain driver would have in auto-commit mode.
+ *
+ * <p>A <em>hidden</em> transaction is one that the guard opened while the application believes it is in auto-commit
+ * mode. The SQL string decides if it succeeded and calls no procedure. Otherwise the server's state decides:
  *
  * <pre>{@code
  * open transaction              the statement has            in a hidden transaction     in one of the application
  * ----------------------------  ---------------------------  --------------------------  -------------------------
  * none                                                       LEAVE                       LEAVE
  * the same as before                                         COMMIT                      STAY
- * another, of loose statements  no BEGIN                     COMMIT                      COMMIT
- * another, of its own           more BEGINs than ends        STAY                        STAY
+ * another, opened implicitly    no BEGIN                     COMMIT                      COMMIT
+ * another, opened explicitly    more BEGINs than ends        STAY                        STAY
  * another, of either kind       succeeded                    COMMIT, with a warning      STAY, with a warning
  * another, of either kind       failed                       LEAVE, with a warning       STAY, with a warning
  * }</pre>
  *
- * <p>An instance serves one connection, whose statements take turns.
+ * <p>An instance serves one connection, whose statements run one at a time. {@link MySqlTransactionFence} calls it.
  */
 final class MySqlAutoCommitEmulation {
-    private final MonitoredSession<?> link;
-    private final MySqlEntryCalls calls;
-    private final MySqlWarnings warnings;
-    private final String what;
+    private final MonitoredSession<?> session;
+    private final MySqlLeaseChecker calls;
+    private final MySqlAutoCommitLog warnings;
+    private final String description;
 
-    /** The counts before the last statement that the server may be asked about. */
-    private volatile MySqlBoundaries before = new MySqlBoundaries(0, 0, 0);
+    /** The session's counters before the latest statement that could end the transaction. */
+    private volatile MySqlTransactionCounts before = new MySqlTransactionCounts(0, 0, 0);
 
-    MySqlAutoCommitEmulation(MonitoredSession<?> link, MySqlEntryCalls calls, MySqlWarnings warnings, String what) {
-        this.link = link;
+    MySqlAutoCommitEmulation(
+            MonitoredSession<?> session, MySqlLeaseChecker calls, MySqlAutoCommitLog warnings, String description) {
+        this.session = session;
         this.calls = calls;
         this.warnings = warnings;
-        this.what = what;
+        this.description = description;
     }
 
-    /** A BEGIN commits the open transaction. */
+    /** Tells whether a statement can commit. That includes BEGIN, which commits the open transaction. */
     static boolean mayCommit(UserStatement statement) {
         return statement.weight() == StatementKind.PROCEDURE
                 || statement.has(StatementKind.COMMIT)
                 || statement.has(StatementKind.BEGIN);
     }
 
-    /** A text that writes and rolls back needs the check's savepoint, which shows how far it has run. */
+    /**
+     * Tells whether a commit check must precede a statement. A script that writes and rolls back needs one too, because
+     * the check's savepoint shows how far it ran.
+     */
     static boolean needsCheck(UserStatement statement) {
         return mayCommit(statement) || (statement.ends() && statement.mayWrite());
     }
 
-    /** Prepares the question that may follow a statement in a hidden transaction. */
+    /**
+     * Reads the counters or sets a savepoint before a statement in a hidden transaction, if the decision may need them.
+     */
     Mono<Void> beforeHidden(UserStatement statement) {
         if (needsCheck(statement)) {
             return statement.mayWrite() || statement.isSeveral() ? count() : Mono.empty();
         }
-        return statement.isSeveral() ? link.send(MySqlEntryCalls.SAVEPOINT).then() : Mono.empty();
+        return statement.isSeveral() ? session.send(MySqlLeaseChecker.SAVEPOINT).then() : Mono.empty();
     }
 
-    /** Prepares the question that may follow a statement in a transaction that was begun in auto-commit. */
+    /**
+     * Reads the counters before a statement that may end a transaction that the application began in auto-commit mode.
+     */
     Mono<Void> beforeBegun(UserStatement statement) {
         return needsCheck(statement) && statement.mayWrite() ? count() : Mono.empty();
     }
 
     private Mono<Void> count() {
-        return MySqlBoundaries.of(link).doOnNext(counts -> before = counts).then();
+        return MySqlTransactionCounts.of(session)
+                .doOnNext(counts -> before = counts)
+                .then();
     }
 
     /**
-     * Follows plain writes in a hidden transaction. The server keeps what preceded a failure, as auto-commit would.
-     * But a deadlock also undoes the earlier statements, whose counts the driver reports, and the driver may have sent
-     * further ones since. Nothing is committed then.
+     * Decides after plain writes in a hidden transaction. The writes before a failure are committed, as in auto-commit
+     * mode. But a deadlock also undoes earlier statements whose counts the driver reports, and the driver may have sent
+     * more since. The call then fails, and nothing is committed.
      */
-    Mono<AfterStatement> ofPlain(UserStatement statement, boolean hasFailed) {
+    Mono<AfterStatement> afterPlainWrites(UserStatement statement, boolean hasFailed) {
         return hasFailed && statement.isSeveral()
                 ? calls.hasSavepoint().flatMap(has -> has ? Mono.just(AfterStatement.COMMIT) : Mono.error(undone()))
                 : Mono.just(AfterStatement.COMMIT);
     }
 
     /**
-     * Returns the step if the text shows it, or null if the server must be asked.
+     * Returns the step if the SQL string shows it, or null if the server must be queried.
      *
      * @param resumes whether the end of the transaction returns the application to auto-commit
      */
-    static @Nullable AfterStatement byText(
+    static @Nullable AfterStatement decideFromSql(
             UserStatement statement, boolean hasFailed, boolean isHidden, boolean resumes) {
         if (hasFailed) {
             if (isHidden) {
@@ -108,29 +121,34 @@ final class MySqlAutoCommitEmulation {
         return statement.weight() == StatementKind.PROCEDURE ? null : AfterStatement.COMMIT;
     }
 
-    /** Applies the table. */
-    Mono<AfterStatement> byServer(Left left, UserStatement statement, boolean hasFailed, boolean isHidden) {
-        if (left == Left.SAME) {
+    /** Decides from the transaction that the server reports as open, according to the table in the class comment. */
+    Mono<AfterStatement> decideFromServer(
+            OpenTransaction open, UserStatement statement, boolean hasFailed, boolean isHidden) {
+        if (open == OpenTransaction.SAME) {
             return Mono.just(isHidden ? AfterStatement.COMMIT : AfterStatement.STAY);
         }
         if (isHidden && hasFailed && statement.mayWrite() && statement.has(StatementKind.SERIES)) {
-            return Mono.error(untrueCounts());
+            return Mono.error(partlyCommitted());
         }
         boolean isHiddenCall = isHidden && statement.weight() == StatementKind.PROCEDURE;
-        if (left == Left.NONE && !isHiddenCall) {
+        if (open == OpenTransaction.NONE && !isHiddenCall) {
             return Mono.just(AfterStatement.LEAVE);
         }
-        return MySqlBoundaries.of(link).map(now -> {
-            MySqlBoundaries all = now.since(before);
-            MySqlBoundaries sent = left == Left.NONE ? all.since(MySqlBoundaries.OF_LEAVING) : all;
+        return MySqlTransactionCounts.of(session).map(now -> {
+            MySqlTransactionCounts all = now.since(before);
+            MySqlTransactionCounts sent =
+                    open == OpenTransaction.NONE ? all.since(MySqlTransactionCounts.OF_LEAVING) : all;
             if (isHiddenCall && sent.rollbacks() > sent.begins()) {
-                warnings.mayDiffer(what); // a ROLLBACK that does nothing in auto-commit has undone writes here
+                warnings.mayDiffer(description); // a ROLLBACK that does nothing in auto-commit has undone writes here
             }
-            return left == Left.NONE ? AfterStatement.LEAVE : ofOther(sent, statement, hasFailed, isHidden);
+            return open == OpenTransaction.NONE
+                    ? AfterStatement.LEAVE
+                    : afterOtherTransaction(sent, statement, hasFailed, isHidden);
         });
     }
 
-    private AfterStatement ofOther(MySqlBoundaries sent, UserStatement statement, boolean hasFailed, boolean isHidden) {
+    private AfterStatement afterOtherTransaction(
+            MySqlTransactionCounts sent, UserStatement statement, boolean hasFailed, boolean isHidden) {
         // The server counts a COMMIT AND CHAIN only as an end, so a failure after one can be inside a transaction.
         boolean mayHaveChained = hasFailed
                 && sent.ends() > 0
@@ -142,26 +160,22 @@ final class MySqlAutoCommitEmulation {
             return AfterStatement.STAY;
         }
         if (isHidden) {
-            warnings.mayDiffer(what);
+            warnings.mayDiffer(description);
             return hasFailed ? AfterStatement.LEAVE : AfterStatement.COMMIT;
         }
-        warnings.keptOpen(what);
+        warnings.keptOpen(description);
         return AfterStatement.STAY;
     }
 
     private FencingGuardException undone() {
-        return new FencingGuardException(
-                Kind.TRANSIENT,
-                what + ": the server has rolled back all statements of this batch or text, as after a deadlock; try"
-                        + " again",
-                null);
+        String message =
+                "the server has rolled back all statements of this batch or text, as after a deadlock; try" + " again";
+        return MySqlErrors.retryable(description, message, null);
     }
 
-    private FencingGuardException untrueCounts() {
-        return new FencingGuardException(
-                Kind.UNKNOWN,
-                what + ": the batch has failed after the guard's transaction had ended, so only some of its statements"
-                        + " may be committed; read the data, and send procedures, DDL and COMMIT outside a batch",
-                null);
+    private FencingGuardException partlyCommitted() {
+        String message = "the batch has failed after the guard's transaction had ended, so only some of its statements"
+                + " may be committed; read the data, and send procedures, DDL and COMMIT outside a batch";
+        return MySqlErrors.unknown(description, message, null);
     }
 }

@@ -3,7 +3,10 @@ package io.reactivelock.fencing.internal.mysql;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import reactor.core.publisher.Mono;
 
-/** The settings of a session that the guard changes for its DDL and its probes. No rollback restores them. (G10) */
+/**
+ * Saves and restores {@code sql_mode} and the lock timeouts around the guard's DDL and trigger probes, so that a pooled
+ * connection goes back unchanged. A rollback would not restore them. Stateless. (G10)
+ */
 final class MySqlDdlSettings {
     private static final String SAVE = "SET @fencing_guard_ddl_mode = @@session.sql_mode,"
             + " @fencing_guard_ddl_tables = @@session.lock_wait_timeout,"
@@ -16,16 +19,11 @@ final class MySqlDdlSettings {
 
     private MySqlDdlSettings() {}
 
-    /**
-     * Runs statements that may change the mode and the lock timeouts, and then restores the session. A session that
-     * cannot be restored is given up, which does not change the outcome. Calls must not be nested.
-     */
-    static <T> Mono<T> restoring(MonitoredSession<?> link, Mono<T> statements) {
-        Mono<?> restore = Mono.defer(() -> link.isUnusable() ? Mono.empty() : link.send(RESTORE))
-                .doOnError(e -> link.markUnusable())
-                .onErrorComplete();
-        return link.send(SAVE)
-                .then(statements.materialize().delayUntil(end -> restore).<T>dematerialize())
-                .doOnCancel(link::markUnusable);
+    /** Runs statements that may change these settings, and then restores them. Calls must not be nested. */
+    static <T> Mono<T> restoring(MonitoredSession<?> session, Mono<T> statements) {
+
+        return session.send(SAVE)
+                .then(MySqlDialect.thenRestore(session, statements, RESTORE))
+                .doOnCancel(session::markUnusable);
     }
 }

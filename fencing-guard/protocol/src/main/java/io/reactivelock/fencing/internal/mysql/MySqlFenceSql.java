@@ -5,6 +5,7 @@ import static io.reactivelock.fencing.internal.mysql.MySqlArguments.holder;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import java.time.Duration;
 import java.util.List;
@@ -14,8 +15,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A factory of the calls on the table {@code fencing_guard}. Its methods send nothing, and throw immediately for
- * invalid arguments. Pass the errors of a call with a token through {@link MySqlErrors#ofFence}. Immutable.
+ * Builds the procedure calls and queries on the table {@code fencing_guard}, for {@link MySqlFences} and
+ * {@link MySqlLeaseChecker}. Its methods send nothing, and throw immediately for invalid arguments. Pass the errors of
+ * a call with a token through {@link MySqlErrors#ofFence}. Immutable.
  */
 final class MySqlFenceSql {
     /** The reply of a call that has committed. */
@@ -25,26 +27,23 @@ final class MySqlFenceSql {
     static final String COMMIT = "CALL fencing_guard_commit()";
 
     /**
-     * Precedes a call that changes a fence, and that limits its own waits. MariaDB's limit for a statement covers a
-     * whole procedure, so a short one would stop each advance before it gets past a paused holder.
+     * Lifts MariaDB's {@code max_statement_time} for a call that changes a fence and limits its own waits. That limit
+     * covers a whole procedure, so a short one would stop each advance before it gets past a paused holder.
      */
     static final String UNLIMITED = "/*M! SET STATEMENT max_statement_time = 0 FOR */ ";
 
     /** The reply of {@link #highestToken} on a replica. */
     static final String READ_ONLY = "read-only";
 
-    /** Has no empty literal, which MariaDB's mode EMPTY_STRING_IS_NULL reads as NULL. */
+    /** Reads a fence as "token@holder". It uses SPACE(0), because MariaDB's EMPTY_STRING_IS_NULL reads '' as NULL. */
     private static final String HIGHEST = "SELECT IF(@@innodb_read_only OR CONCAT(@@read_only) NOT IN ('0', 'OFF'), '"
             + READ_ONLY + "', COALESCE(MAX(CONCAT(token, '@', LOWER(HEX(holder)))), SPACE(0)))"
             + " FROM fencing_guard WHERE resource = UNHEX(?)";
 
-    /** The steps of a call that advances a fence, and enters nothing. */
-    private static final String ONLY_ADVANCE = "'advance', ";
-
     private final int lockSeconds;
     private final int idleSeconds;
 
-    /** The time for which an advance waits for an entered transaction, before it ends that session. */
+    /** How long an advance waits for an earlier holder's application transaction before terminating its session. */
     private final int graceMillis;
 
     MySqlFenceSql(FencingGuardOptions options) {
@@ -54,18 +53,18 @@ final class MySqlFenceSql {
     }
 
     /** Validates the arguments, and returns the description of an operation for error messages. */
-    static String what(String operation, String resource, FencingToken token) {
+    static String describe(String operation, String resource, FencingToken token) {
         MySqlArguments.requireResource(resource, token);
         return operation + " resource '" + excerpt(resource) + "' with token " + token.value();
     }
 
     /** Validates the arguments of {@link #begin}, and returns its description. */
-    static String whatOfWrite(String resource, FencingToken token, @Nullable String operation) {
+    static String describeWrite(String resource, FencingToken token, @Nullable String operation) {
         if (operation == null) {
-            return what("write to", resource, token);
+            return describe("write to", resource, token);
         }
         MySqlArguments.requireName("operation", operation);
-        return what("write of operation '" + excerpt(operation) + "' to", resource, token);
+        return describe("write of operation '" + excerpt(operation) + "' to", resource, token);
     }
 
     /** Returns the call that advances a fence. Send it in auto-commit. It replies with {@link #COMMITTED}. */
@@ -73,72 +72,57 @@ final class MySqlFenceSql {
         String name = MySqlArguments.resource(resource, token);
         return new FenceCall(
                 "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
-                UNLIMITED + "CALL fencing_guard_enter_one(UNHEX(?), ?, UNHEX(?), " + ONLY_ADVANCE + "?, ?)",
+                UNLIMITED + "CALL fencing_guard_enter_one(UNHEX(?), ?, UNHEX(?), 'advance', ?, ?)",
                 0,
                 List.of(name, token.value(), holder(token), lockSeconds, graceMillis));
-    }
-
-    /** Returns a call with the same parameters for a procedure of the first generation, which takes no steps. */
-    static FenceCall ofFirstGeneration(FenceCall call, String procedure) {
-        String arguments = call.sql().substring(call.sql().indexOf('(')).replace(ONLY_ADVANCE, "");
-        return new FenceCall(call.what(), "CALL " + procedure + arguments, 0, call.parameters());
     }
 
     /**
      * Returns the call that checks a token in the caller's transaction. It has no rows.
      *
-     * @param lease the time after which a later holder may end the idle transaction
+     * @param lease the time after which a later holder may terminate the idle transaction
      */
-    FenceCall check(String resource, FencingToken token, Duration lease) {
-        return new FenceCall(
-                what("check of", resource, token),
-                "CALL fencing_guard_check_2(UNHEX(?), ?, UNHEX(?), ?, ?)",
-                0,
-                List.of(MySqlArguments.hex(resource), token.value(), holder(token), lease.toMillis(), lockSeconds));
+    Sql check(String resource, FencingToken token, Duration lease) {
+        List<Object> values =
+                List.of(MySqlArguments.hex(resource), token.value(), holder(token), lease.toMillis(), lockSeconds);
+        return new Sql("CALL fencing_guard_check_2(UNHEX(?), ?, UNHEX(?), ?, ?)", values, false);
     }
 
     /**
      * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or else 0, and with
-     * the address of the session. End the transaction
-     * with {@link #COMMIT}. After any error but a foreign transaction, send {@link MySqlTransactionSql#ROLLBACK} and
-     * {@link MySqlTransactionSql#RESET}.
+     * the address of the session. End the transaction with {@link #COMMIT}. After an error, send
+     * {@link MySqlTransactionSql#ROLLBACK} and {@link MySqlTransactionSql#RESET}, unless one was already open.
      *
      * @param operation the id of an operation that must run once, or null
-     * @param lease the time after which a later holder may end the idle transaction
+     * @param lease the time after which a later holder may terminate the idle transaction
      */
-    FenceCall begin(String resource, FencingToken token, @Nullable String operation, Duration lease) {
+    Sql begin(String resource, FencingToken token, @Nullable String operation, Duration lease) {
         String id = operation == null ? "" : MySqlArguments.hex(operation);
-        return new FenceCall(
-                whatOfWrite(resource, token, operation),
-                "CALL fencing_guard_begin_2(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))",
-                0,
-                List.of(
-                        MySqlArguments.hex(resource),
-                        token.value(),
-                        holder(token),
-                        lease.toMillis(),
-                        lockSeconds,
-                        idleSeconds,
-                        id));
+        List<Object> values = List.of(
+                MySqlArguments.hex(resource),
+                token.value(),
+                holder(token),
+                lease.toMillis(),
+                lockSeconds,
+                idleSeconds,
+                id);
+        return new Sql("CALL fencing_guard_begin_2(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))", values, false);
     }
 
     /**
      * Returns the shortcut for {@link #advance} and {@link #begin}, which is only for a single server. It replies like
      * {@code begin}, or with {@link #COMMITTED} if it has only advanced the fence.
      */
-    FenceCall quickBegin(String resource, FencingToken token, Duration lease) {
-        return new FenceCall(
-                whatOfWrite(resource, token, null),
-                UNLIMITED + "CALL fencing_guard_quick_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, ?)",
-                0,
-                List.of(
-                        MySqlArguments.hex(resource),
-                        token.value(),
-                        holder(token),
-                        lease.toMillis(),
-                        lockSeconds,
-                        idleSeconds,
-                        graceMillis));
+    Sql quickBegin(String resource, FencingToken token, Duration lease) {
+        List<Object> values = List.of(
+                MySqlArguments.hex(resource),
+                token.value(),
+                holder(token),
+                lease.toMillis(),
+                lockSeconds,
+                idleSeconds,
+                graceMillis);
+        return new Sql(UNLIMITED + "CALL fencing_guard_quick_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, ?)", values, false);
     }
 
     /**
@@ -150,7 +134,7 @@ final class MySqlFenceSql {
      */
     static FenceCall update(String resource, FencingToken token, MySqlWrite write) {
         return new FenceCall(
-                what("update of", resource, token),
+                describe("update of", resource, token),
                 write.fenced(),
                 write.parametersBeforeCondition(),
                 List.of(token.value(), holder(token), MySqlArguments.hex(resource)));
@@ -168,51 +152,55 @@ final class MySqlFenceSql {
     }
 
     /**
-     * Returns the call that lets an application's transaction enter. The script explains its steps.
+     * Returns the entry check of an application transaction. The comment of {@code fencing_guard_enter} lists the
+     * steps.
      *
-     * @param due the resources whose fences it must advance first, as the first generation does
+     * @param due the resources whose fences it must advance first, which only an older schema needs
      */
     String enter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
-        return "CALL fencing_guard_enter('" + leases(tokens, due) + "'" + fromSteps(steps);
+        return "CALL fencing_guard_enter('" + leases(tokens, due) + "'" + entryArguments(steps);
     }
 
     /** Returns the call that advances the fences that are due, and then does the same as {@link #enter}. */
     String advanceAndEnter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
-        return UNLIMITED + "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + fromSteps(steps);
+        return UNLIMITED + "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + entryArguments(steps);
     }
 
     /** Returns the cheaper form of {@link #advanceAndEnter}, for one lease and steps that include "compare". */
     String advanceOneAndEnter(SortedMap<String, FencingToken> one, String steps) {
-        return UNLIMITED + "CALL fencing_guard_enter_one(" + lease(one) + fromSteps(steps);
+        return UNLIMITED + "CALL fencing_guard_enter_one(" + lease(one) + entryArguments(steps);
     }
 
-    /** A session in auto-commit always resumes it, also after a transaction whose begin the guard has not seen. */
-    private String fromSteps(String steps) {
+    /**
+     * Returns the last arguments of an entry check. It adds the step "resume" for a session in auto-commit mode, so
+     * that the mode returns even after a transaction whose begin the guard did not see.
+     */
+    private String entryArguments(String steps) {
         return ", IF(@@autocommit, 'resume," + steps + "', '" + steps + "'), " + lockSeconds + ", " + graceMillis + ")";
     }
 
-    /** Returns the call that checks an application's transaction. The script explains its purposes. */
+    /** Returns the commit check of an application transaction. The procedure's comment lists the purposes. */
     String hold(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
-        return "CALL fencing_guard_hold" + ofHold(tokens, purpose, isInCluster);
+        return "CALL fencing_guard_hold" + holdArguments(tokens, purpose, isInCluster);
     }
 
-    /** Returns the call that checks before a statement that can commit. The script explains its purposes. */
+    /** Returns the check before a statement that can commit. The procedure's comment lists the purposes. */
     String holdStatement(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
-        return "CALL fencing_guard_hold_2" + ofHold(tokens, purpose, isInCluster);
+        return "CALL fencing_guard_hold_2" + holdArguments(tokens, purpose, isInCluster);
     }
 
-    private String ofHold(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
+    private String holdArguments(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
         return "('" + leases(tokens, Set.of()) + "', '" + purpose + "', " + lockSeconds + ", " + isInCluster + ")";
     }
 
-    /** Returns the call that follows such a statement, and replies with the transaction that it has left. */
+    /** Returns the call that follows a statement that can commit, and reports which transaction is open. */
     String afterStatement(SortedMap<String, FencingToken> tokens) {
         return "CALL fencing_guard_after_statement('" + leases(tokens, Set.of()) + "')";
     }
 
     /** Returns the shortcut for {@link #enter}, for one lease and steps that include "compare". */
     String quickEnter(SortedMap<String, FencingToken> one, boolean isDue, String steps) {
-        return "CALL fencing_guard_quick_enter(" + lease(one) + ", " + isDue + fromSteps(steps);
+        return "CALL fencing_guard_quick_enter(" + lease(one) + ", " + isDue + entryArguments(steps);
     }
 
     /** Returns the shortcut for a {@link #hold} that commits, for one lease outside a cluster. */
@@ -226,7 +214,9 @@ final class MySqlFenceSql {
                 + "'";
     }
 
-    /** The list has only digits and separators, so it is a safe literal in each mode and character set. */
+    /**
+     * Encodes leases as "resource:token:holder:flag,". Hex digits are a safe literal in every mode and character set.
+     */
     private static String leases(SortedMap<String, FencingToken> tokens, Set<String> due) {
         return tokens.entrySet().stream()
                 .map(one -> MySqlArguments.resource(one.getKey(), one.getValue()) + ":"
@@ -235,7 +225,7 @@ final class MySqlFenceSql {
                 .collect(Collectors.joining());
     }
 
-    /** Returns the call that reads a fence. It replies with {@link #READ_ONLY} or a text for {@code OperatorCalls}. */
+    /** Returns the query for a fence. It replies with {@link #READ_ONLY}, "token@holder", or an empty string. */
     static FenceCall highestToken(String resource) {
         String name = MySqlArguments.name("resource", resource);
         return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(name));

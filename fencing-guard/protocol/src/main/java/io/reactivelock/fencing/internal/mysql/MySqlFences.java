@@ -1,9 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
@@ -14,6 +11,7 @@ import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.TransactionFence;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.fencing.postgresql.PostgresFence;
@@ -21,7 +19,6 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
 import java.time.Duration;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -30,122 +27,120 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * The guard that sends the calls of {@link MySqlFenceSql}.
+ * Advances and checks fences on MySQL and MariaDB, by sending the calls of {@link MySqlFenceSql}. Each {@code SqlGuard}
+ * has one instance, which it calls from any thread.
  *
- * <p>An advance that meets an earlier holder commits separately. It may have to terminate that session, and it looks
- * for the session in short transactions, which cannot run inside the work's. (E2, E13)
+ * <p>An advance that meets an earlier holder commits separately from the work. It may have to terminate that holder's
+ * session, and searches for it in short transactions, which cannot run inside the work's. (E2, E13)
  */
 final class MySqlFences implements Fences {
-    private static final Pattern ENDED = Pattern.compile("(\\p{XDigit}++):(\\d++)");
-
     private final CallRunner<?> runner;
     private final MySqlDialect dialect;
     private final MySqlErrors errors;
     private final LeaseLookup leases;
     private final MySqlFenceSql fence;
-    private final MySqlDefinitions definitions;
-    private final MySqlUpdates updates;
-    private final GuardObservation observation;
-    private final MySqlReleasedTriggers releasedTriggers;
-    private final MySqlShortcuts shortcuts;
-    private final MySqlGenerations generations;
-    private final MySqlSettings settings;
-    private final MySqlWarnings warnings = new MySqlWarnings();
+    private final MySqlDdlRunner ddl;
+    private final MySqlUpdateRunner updates;
+    private final MySqlGuardState shared;
 
     MySqlFences(CallRunner<?> runner, MySqlDialect dialect, LeaseLookup leases) {
         this.runner = runner;
-        this.releasedTriggers = new MySqlReleasedTriggers(runner);
         this.dialect = dialect;
         this.errors = dialect.errors();
         this.leases = leases;
-        this.observation = GuardObservation.of(runner.options());
-        this.fence = new MySqlFenceSql(runner.options());
-        this.shortcuts = new MySqlShortcuts(errors);
-        this.generations = new MySqlGenerations(errors);
-        this.settings = new MySqlSettings(errors);
-        this.definitions = new MySqlDefinitions(runner, errors, shortcuts, generations);
-        this.updates = new MySqlUpdates(runner, errors, settings);
+        this.shared = new MySqlGuardState(runner, errors);
+        this.fence = shared.sql();
+        this.ddl = new MySqlDdlRunner(runner, shared);
+        this.updates = new MySqlUpdateRunner(runner, errors, shared.settings());
     }
 
     @Override
     public Mono<Void> createSchema() {
-        return definitions.createSchema();
+        return ddl.createSchema();
     }
 
     @Override
     public Mono<Void> verifySchema() {
-        return definitions.verifySchema();
+        return ddl.verifySchema();
     }
 
     @Override
     public Mono<Void> enforce(String table, String resource) {
-        return definitions.enforce(table, resource).doOnSuccess(done -> releasedTriggers.forget());
+        return ddl.enforce(table, resource)
+                .doOnSuccess(done -> shared.releasedTriggers().invalidate());
     }
 
     @Override
     public Mono<Void> lift(String table) {
-        return definitions.lift(table);
+        return ddl.lift(table);
     }
 
     @Override
     public Mono<Void> fenceRows(RowFence rows) {
-        return definitions.fenceRows(rows);
+        return ddl.fenceRows(rows);
     }
 
     @Override
     public Call<Void> advance(String resource, FencingToken token) {
         FenceCall call = fence.advance(resource, token);
         return new Call<>(
-                call.what(), runner.callProcedures(call.what(), link -> advance(link, resource, token, call)));
+                call.what(), runner.callProcedures(call.what(), session -> advance(session, resource, token, call)));
     }
 
-    /** A cancel takes effect after the running statement. */
+    /**
+     * Advances several fences in name order, with one commit each. A cancel takes effect after the running statement.
+     */
     @Override
     public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
         SortedMap<String, FencingToken> sorted = inOrder(tokens);
-        String what = fence.advance(
+        String description = fence.advance(
                         sorted.firstKey(), sorted.values().iterator().next())
                 .what();
         return new Call<>(
-                what,
+                description,
                 Mono.fromSupplier(progress)
-                        .flatMap(advanced -> runner.callProcedures(
-                                what,
-                                link -> Flux.fromIterable(sorted.entrySet())
-                                        .takeWhile(one -> !link.isCancelled())
-                                        .concatMap(one -> advance(
-                                                        link,
-                                                        one.getKey(),
-                                                        one.getValue(),
-                                                        fence.advance(one.getKey(), one.getValue()))
-                                                .doOnSuccess(done -> advanced.accept(one.getKey(), one.getValue())))
-                                        .then())));
+                        .flatMap(advanced ->
+                                runner.callProcedures(description, session -> advanceEach(session, sorted, advanced))));
     }
 
-    /** The procedure commits, so a lost reply leaves the outcome unknown. The same holder may repeat it. (E3) */
-    private Mono<Void> advance(MonitoredSession<?> link, String resource, FencingToken token, FenceCall call) {
-        return link.withRow(send(link, call, "fencing_guard_advance_2"))
-                .doOnNext(this::reportEnded)
-                .onErrorMap(e -> errors.own(call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))
+    private Mono<Void> advanceEach(
+            MonitoredSession<?> session,
+            SortedMap<String, FencingToken> tokens,
+            BiConsumer<String, FencingToken> advanced) {
+        return Flux.fromIterable(tokens.entrySet())
+                .takeWhile(lease -> !session.isCancelled())
+                .concatMap(lease -> {
+                    String resource = lease.getKey();
+                    FencingToken token = lease.getValue();
+                    return advance(session, resource, token, fence.advance(resource, token))
+                            .doOnSuccess(done -> advanced.accept(resource, token));
+                })
                 .then();
     }
 
-    /** Sends a call, or else the procedure of the first generation that has the same parameters. */
-    private Mono<Reply> send(MonitoredSession<?> link, FenceCall call, String released) {
-        return generations.send(
-                link, () -> link.send(call), () -> link.send(MySqlFenceSql.ofFirstGeneration(call, released)));
+    /** Sends an advance. It commits, so a lost reply leaves the outcome unknown, but the same holder may retry. (E3) */
+    private Mono<Void> advance(MonitoredSession<?> session, String resource, FencingToken token, FenceCall call) {
+        return send(session, Sql.of(call), MySqlSchemaFallback.ADVANCE)
+                .onErrorMap(e -> errors.translateGuardError(
+                        call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))
+                .then();
     }
 
-    private Mono<Reply> sendCheck(MonitoredSession<?> link, String resource, FencingToken token, ContextView context) {
-        return send(link, fence.check(resource, token, lease(context, token)), "fencing_guard_check");
+    /** Calls a procedure that replies with a row, or its older version, and reports the sessions that it terminated. */
+    private Mono<Reply> send(MonitoredSession<?> session, Sql call, String olderSql) {
+        return session.withRow(shared.fallback().send(session, call, olderSql)).doOnNext(shared::reportTerminated);
+    }
+
+    private Mono<Reply> sendCheck(
+            MonitoredSession<?> session, String resource, FencingToken token, ContextView context) {
+        return shared.fallback()
+                .send(session, fence.check(resource, token, lease(context, token)), MySqlSchemaFallback.CHECK);
     }
 
     @Override
@@ -160,21 +155,20 @@ final class MySqlFences implements Fences {
                 call.what(),
                 runner.callProcedures(
                         call.what(),
-                        link -> link.withRow(send(link, call, "fencing_guard_fence_off_2"))
-                                .doOnNext(this::reportEnded)
+                        session -> send(session, Sql.of(call), MySqlSchemaFallback.FENCE_OFF)
                                 .map(reply -> reply.text().equals(MySqlFenceSql.COMMITTED))
                                 .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }
 
-    /** Fails on a replica as a write does, so that the connection is replaced. (E18) */
+    /** Reads a fence. On a read-only server it fails and evicts the connection, as a write does. (E18) */
     @Override
     public Mono<String> highestToken(String resource) {
         FenceCall call = MySqlFenceSql.highestToken(resource);
         return runner.query(
                 call.what(),
-                link -> link.row(call).map(reply -> {
+                session -> session.row(call).map(reply -> {
                     if (reply.text().equals(MySqlFenceSql.READ_ONLY)) {
-                        link.markUnusable();
+                        session.markUnusable();
                         throw MySqlErrors.notServing(call.what(), "its fence may be outdated", null);
                     }
                     return reply.text();
@@ -182,69 +176,70 @@ final class MySqlFences implements Fences {
     }
 
     @Override
-    public Mono<Void> check(MonitoredSession<?> callers, String resource, FencingToken token) {
-        String what = MySqlFenceSql.what("check of", resource, token);
+    public Mono<Void> check(MonitoredSession<?> callerSession, String resource, FencingToken token) {
+        String description = MySqlFenceSql.describe("check of", resource, token);
         return Mono.deferContextual(context -> {
-                    Mono<Reply> check = Mono.defer(() -> sendCheck(callers, resource, token, context));
-                    // All turns have one token, so it cannot show that a snapshot lacks an earlier turn's commit. (A20)
+                    Mono<Reply> check = Mono.defer(() -> sendCheck(callerSession, resource, token, context));
+                    // Nested lock calls share a token, so it cannot show that a snapshot lacks their commits. (A20)
                     return KnownTurns.of(token, context).stream().anyMatch(TurnState::followsWrite)
-                            ? callers.send("SET @fencing_guard_turn = 1").then(check)
+                            ? callerSession.send("SET @fencing_guard_turn = 1").then(check)
                             : check;
                 })
-                .onErrorMap(e -> errors.ofCaller(what, errors.ofFence(what, resource, token, e)))
+                .onErrorMap(e -> errors.ofCaller(description, errors.ofFence(description, resource, token, e)))
                 .then();
     }
 
     @Override
-    public Mono<Void> check(MonitoredSession<?> callers, Map<String, FencingToken> tokens) {
+    public Mono<Void> check(MonitoredSession<?> callerSession, Map<String, FencingToken> tokens) {
         if (tokens.size() > PostgresFence.MAX_RESOURCES) {
             throw new IllegalArgumentException(
                     "tokens must have at most " + PostgresFence.MAX_RESOURCES + " resources, but had " + tokens.size());
         }
         return Flux.fromIterable(inOrder(tokens).entrySet())
-                .concatMap(one -> check(callers, one.getKey(), one.getValue()))
+                .concatMap(one -> check(callerSession, one.getKey(), one.getValue()))
                 .then();
     }
 
-    /** Only the procedure's own row confirms the commit. */
+    /** Returns the begin and commit of a transaction that checks the token first, and keeps the fence locked. */
     @Override
     public GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation) {
-        String what = MySqlFenceSql.whatOfWrite(resource, token, operation);
+        String description = MySqlFenceSql.describeWrite(resource, token, operation);
         return new GuardTransaction.Plan(
-                what,
+                description,
                 transaction -> {
-                    MonitoredSession<?> link = transaction.monitored();
-                    FenceCall begin = fence.begin(resource, token, operation, lease(transaction.context(), token));
-                    return link.withRow(send(link, begin, "fencing_guard_begin"))
-                            .doOnNext(this::reportEnded)
-                            .onErrorMap(e -> errors.ofFence(what, resource, token, e))
+                    MonitoredSession<?> session = transaction.monitored();
+                    Sql begin = fence.begin(resource, token, operation, lease(transaction.context(), token));
+                    return send(session, begin, MySqlSchemaFallback.BEGIN)
+                            .onErrorMap(e -> errors.ofFence(description, resource, token, e))
                             .map(reply -> MySqlDialect.begun(transaction, reply));
                 },
-                transaction -> dialect.commit(transaction.monitored(), what));
+                transaction -> dialect.commit(transaction.monitored(), description));
     }
 
     /**
-     * An entry holds no token, so a check precedes the commit. It also replaces the id by which an enforced table
-     * recognises the transaction, so the write's own token passes again.
+     * Extends a write with an entry check and a commit check for the caller's other leases. The entry check replaces
+     * {@code @fencing_guard_check}, by which enforced tables recognise the transaction, so the write's own token is
+     * checked again.
      */
     @Override
     public GuardTransaction.Plan entering(
             GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
-        String what = write.description();
-        Function<MonitoredSession<?>, TransactionFence> entries =
-                link -> transactionFence(link, what, others, new SessionState());
+        String description = write.description();
+        Function<MonitoredSession<?>, TransactionFence> fenceOn =
+                session -> transactionFence(session, description, others, new SessionState());
         return write.afterOpen(transaction -> {
-                    MonitoredSession<?> link = transaction.monitored();
-                    TransactionFence entry = entries.apply(link);
-                    transaction.cleanUpWith(Mono.defer(() -> entry.rollBack(Mono.empty())));
-                    return entry.open(new TreeMap<>())
-                            .then(sendCheck(link, resource, token, transaction.context()))
-                            .then(transaction.compare(others, entry::highestToken));
+                    MonitoredSession<?> session = transaction.monitored();
+                    TransactionFence othersFence = fenceOn.apply(session);
+                    transaction.cleanUpWith(Mono.defer(() -> othersFence.rollBack(Mono.empty())));
+                    return othersFence
+                            .open(new TreeMap<>())
+                            .then(sendCheck(session, resource, token, transaction.context()))
+                            .then(transaction.compare(others, othersFence::highestToken));
                 })
                 .beforeCommit(transaction -> transaction
                         .monitored()
-                        .limit(entries.apply(transaction.monitored()).check())
-                        .onErrorMap(e -> errors.own(what, Stage.OPEN, e)));
+                        .limit(fenceOn.apply(transaction.monitored()).check())
+                        .onErrorMap(e -> errors.translateGuardError(description, Stage.OPEN, e)));
     }
 
     @Override
@@ -255,12 +250,12 @@ final class MySqlFences implements Fences {
     /** Returns a write that first advances the fence. If that advance commits separately, a normal begin follows. */
     private GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
         GuardTransaction.Plan write = write(resource, token, null);
-        String what = write.description();
+        String description = write.description();
         return new GuardTransaction.Plan(
-                what,
-                transaction -> advanceForWrite(transaction, what, resource, token)
-                        .doOnNext(this::reportEnded)
-                        .onErrorMap(e -> errors.ofFence(what, resource, token, e))
+                description,
+                transaction -> advanceForWrite(transaction, description, resource, token)
+                        .doOnNext(shared::reportTerminated)
+                        .onErrorMap(e -> errors.ofFence(description, resource, token, e))
                         .flatMap(reply -> reply.text().equals(MySqlFenceSql.COMMITTED)
                                 ? write.open().apply(transaction)
                                 : Mono.just(MySqlDialect.begun(transaction, reply))),
@@ -272,56 +267,26 @@ final class MySqlFences implements Fences {
      * commit proves that this node has applied the previous holder's writes. (E2)
      */
     private Mono<Reply> advanceForWrite(
-            GuardTransaction<?> transaction, String what, String resource, FencingToken token) {
-        MonitoredSession<?> link = transaction.monitored();
+            GuardTransaction<?> transaction, String description, String resource, FencingToken token) {
+        MonitoredSession<?> session = transaction.monitored();
         Supplier<Mono<Reply>> quick =
-                () -> link.send(fence.quickBegin(resource, token, lease(transaction.context(), token)));
-        Supplier<Mono<Reply>> separate = () -> send(link, fence.advance(resource, token), "fencing_guard_advance_2");
-        return link.withRow(settings.of(link, what)
+                () -> session.send(fence.quickBegin(resource, token, lease(transaction.context(), token)));
+        Supplier<Mono<Reply>> separate = () ->
+                shared.fallback().send(session, Sql.of(fence.advance(resource, token)), MySqlSchemaFallback.ADVANCE);
+        return session.withRow(shared.settings()
+                .of(session, description)
                 .flatMap(server -> server.isInCluster()
                         ? separate.get()
-                        : shortcuts.send("fencing_guard_quick_begin", quick, separate)));
+                        : shared.shortcuts().send("fencing_guard_quick_begin", quick, separate)));
     }
 
     @Override
     public TransactionFence transactionFence(
-            MonitoredSession<?> callers, String what, SortedMap<String, FencingToken> tokens, SessionState notes) {
-        return new MySqlTransactionFence(callers, this, errors, what, tokens, notes);
-    }
-
-    MySqlFenceSql sql() {
-        return fence;
-    }
-
-    MySqlShortcuts shortcuts() {
-        return shortcuts;
-    }
-
-    MySqlGenerations generations() {
-        return generations;
-    }
-
-    MySqlSettings settings() {
-        return settings;
-    }
-
-    MySqlWarnings warnings() {
-        return warnings;
-    }
-
-    MySqlReleasedTriggers releasedTriggers() {
-        return releasedTriggers;
-    }
-
-    /** Reports the sessions that a procedure lists in its second column, if it has one, as "resource:session". */
-    void reportEnded(Reply reply) {
-        for (List<@Nullable Object> row : reply.rows()) {
-            Matcher ended = ENDED.matcher(row.size() > 1 ? String.valueOf(row.get(1)) : "");
-            while (ended.find()) {
-                String resource = new String(HexFormat.of().parseHex(ended.group(1)), UTF_8);
-                observation.sessionEnded(resource, Long.parseLong(ended.group(2)));
-            }
-        }
+            MonitoredSession<?> callerSession,
+            String description,
+            SortedMap<String, FencingToken> tokens,
+            SessionState sessionState) {
+        return new MySqlTransactionFence(callerSession, shared, description, tokens, sessionState);
     }
 
     @Override
@@ -339,7 +304,7 @@ final class MySqlFences implements Fences {
         return updates.update(new MySqlRowFence("update of", rows, key, token), sql);
     }
 
-    /** A check stores this time in the fence. After it, the next holder may end the session if it is idle. (E13) */
+    /** Returns the remaining lease time. After it, the next holder may terminate this session if it is idle. (E13) */
     private Duration lease(ContextView context, FencingToken token) {
         return KeepAlive.of(leases, context, List.of(token), runner.options()).limit(runner.options());
     }

@@ -11,38 +11,52 @@ import java.util.Optional;
 import java.util.Set;
 import reactor.core.publisher.Mono;
 
-/** Reads the process list. It shows a user its own sessions, except while they run another user's stored program. */
+/**
+ * Finds out whether the server is still executing a statement for a connection that has not replied. Dead-connection
+ * detection calls it with a second connection. It reads the process list, which shows a user its own sessions, except
+ * while they run another user's stored program. Stateless.
+ */
 record MySqlInspector(MySqlErrors errors) implements SessionInspector {
 
-    /** A killed session does not count, because the guard's own cancel would otherwise keep a dead connection open. */
+    /**
+     * The start of a condition for a session that is executing a statement. A killed session does not count, because
+     * the guard's own cancel would otherwise keep a dead connection open.
+     */
     private static final String WORKING = "EXISTS (SELECT 1 FROM information_schema.processlist"
             + " WHERE id <> CONNECTION_ID() AND command NOT IN ('Sleep', 'Killed') AND COALESCE(state, '') NOT IN"
             + " ('Sending to client', 'Writing to net', 'Receiving from client', 'Reading from net') AND ";
 
-    /** The brackets keep a proxy's rule for queries from choosing a replica. */
-    private static final String LOOK = "(SELECT CASE WHEN NOT (%2$s)"
+    /**
+     * Returns WORKING, UNKNOWN or UNLISTED. The arguments are a session ID, a condition that this ID is valid on this
+     * server, and a minimum running time. Without a valid ID, any such statement of this user counts. The parentheses
+     * keep a proxy from routing the query to a replica.
+     */
+    private static final String ACTIVITY = "(SELECT CASE WHEN NOT (%2$s)"
             + " THEN IF(" + WORKING + "user = SUBSTRING_INDEX(USER(), '@', 1) AND time >= %3$d), 'WORKING', 'UNKNOWN')"
             + " WHEN " + WORKING + "id = %1$d) THEN 'WORKING'"
             + " WHEN EXISTS (SELECT 1 FROM information_schema.processlist WHERE id = %1$d) THEN 'UNKNOWN'"
             + " ELSE 'UNLISTED' END)";
 
-    /** The refusals to explain a session that exists: for lack of a right, or because of its kind of statement. */
+    /**
+     * The errors of EXPLAIN FOR CONNECTION that prove the session exists: no privilege, or an unsupported statement.
+     */
     private static final Set<Integer> EXISTS = Set.of(1045, 1227, 3012);
 
     @Override
     public Mono<Boolean> isActive(Probe other, PhysicalConnection silent, long silentSeconds) {
-        long greeted = silent.handshakeSessionId();
+        long handshakeId = silent.handshakeSessionId();
         Optional<MySqlAddress> first = MySqlSessions.firstAddress(silent.identity());
-        // The client of Vert.x does not keep its greeting, so only the first address names its session.
-        long id = greeted > 0 ? greeted : first.map(MySqlAddress::session).orElse(-1L);
+        // The client of Vert.x does not keep the handshake ID, so only the first address names its session.
+        long id =
+                handshakeId > 0 ? handshakeId : first.map(MySqlAddress::session).orElse(-1L);
         String namesSession = first.map(address -> address.session() == id ? address.isThisServer() : "FALSE")
                 .orElse(id > 0 ? "CONNECTION_ID() = " + other.connection().handshakeSessionId() : "FALSE");
-        return other.send(String.format(Locale.ROOT, LOOK, id, namesSession, (silentSeconds + 1) / 2))
+        return other.send(String.format(Locale.ROOT, ACTIVITY, id, namesSession, (silentSeconds + 1) / 2))
                 .map(Reply::text)
                 .flatMap(seen -> seen.equals("UNLISTED") ? exists(other, id) : Mono.just(seen.equals("WORKING")));
     }
 
-    /** A session that exists but is not listed runs a stored program. */
+    /** Emits whether an unlisted session exists, in which case it is running another user's stored program. */
     private Mono<Boolean> exists(Probe other, long id) {
         return other.errorOf("EXPLAIN FOR CONNECTION " + id, errors::isRejection)
                 .map(EXISTS::contains)

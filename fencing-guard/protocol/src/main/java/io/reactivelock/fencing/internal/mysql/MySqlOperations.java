@@ -1,103 +1,155 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.FencingGuardException.Kind;
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.OperationLimits;
 import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
-import java.util.Optional;
+import java.util.HexFormat;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The operation ids in MySQL's {@code fencing_guard_operation}. An attempt inserts its id in the transaction of its
- * work, so both commit or neither does. The key makes a second insert wait for that transaction, and a duplicate key
- * therefore proves that the work has committed.
+ * Stores operation IDs and results in {@code fencing_guard_operation}, so that {@code Once} and idempotent requests run
+ * their work only once. Stateless.
+ *
+ * <p>An attempt inserts its ID in the transaction of its work, so both commit or neither does. The primary key makes a
+ * second insert wait for that transaction, and a duplicate key therefore proves that the work has committed.
  */
 record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Operations {
+    /** The capacity in bytes of the result column, unless an administrator has enlarged it. */
+    private static final int TEXT_BYTES = 65_535;
+
+    private static final String INSERT = "INSERT INTO fencing_guard_operation (resource, operation, done_at)"
+            + " VALUES (UNHEX(?), UNHEX(?), UTC_TIMESTAMP(6))";
+
+    private static final String OF_ID = " WHERE resource = UNHEX(?) AND operation = UNHEX(?)";
+
+    /** Reads a result with a lock, because the snapshot of the caller's transaction can be older than the row. */
+    private static final String RESULT =
+            "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " LOCK IN SHARE MODE";
+
+    /** Reads a result unless its operation is running. Without the lock, READ UNCOMMITTED could show it too early. */
+    private static final String LOOK_UP =
+            "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " FOR UPDATE SKIP LOCKED";
+
+    private static final String REMEMBER =
+            "UPDATE fencing_guard_operation SET result = CONVERT(COALESCE(UNHEX(?), X'') USING utf8mb4)" + OF_ID;
+
+    private static final String TRUNCATED =
+            "SELECT 1 FROM fencing_guard_operation" + OF_ID + " AND COALESCE(OCTET_LENGTH(result), 0) < ?";
+
+    /** Deletes old IDs. It skips locked rows, so it waits neither for a running operation nor for another cleanup. */
+    private static final String FORGET = """
+            /*M! SET STATEMENT sql_safe_updates = 0 FOR */ DELETE done FROM (
+                SELECT resource, operation FROM fencing_guard_operation FORCE INDEX (fencing_guard_operation_age)
+                WHERE done_at < UTC_TIMESTAMP(6) - INTERVAL %s SECOND%s
+                ORDER BY done_at LIMIT %s FOR UPDATE SKIP LOCKED
+            ) AS oldest STRAIGHT_JOIN fencing_guard_operation AS done FORCE INDEX (PRIMARY)
+            ON done.resource = oldest.resource AND done.operation = oldest.operation""";
+
     @Override
     public Function<String, Operation> of(String consumer, Duration maxWait) {
-        return id -> new Id(dialect, consumer, id, maxWait, MySqlOperationSql.begin(consumer, id));
+        return id -> {
+            List<Object> key = List.of(MySqlArguments.name("resource", consumer), MySqlArguments.name("operation", id));
+            return new Id(dialect, "operation '" + excerpt(id) + "' of '" + excerpt(consumer) + "'", key, maxWait);
+        };
     }
 
-    private record Id(MySqlDialect dialect, String consumer, String id, Duration maxWait, FenceCall insert)
+    /** One operation. Its key is the consumer and the ID, both in hexadecimal. */
+    private record Id(MySqlDialect dialect, String description, List<Object> key, Duration maxWait)
             implements Operation {
-        @Override
-        public String description() {
-            return insert.what();
-        }
 
         @Override
-        public Mono<Start> begin(MonitoredSession<?> link) {
-            return started(link, insert(link));
+        public Mono<Start> begin(MonitoredSession<?> session) {
+            return started(session, insert(session));
         }
 
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
-            MonitoredSession<?> link = transaction.monitored();
-            return started(
-                    link, dialect.open(transaction, description(), level, insert.parameters(), maxWait, insert(link)));
+            MonitoredSession<?> session = transaction.monitored();
+            return started(session, dialect.open(transaction, description, level, key, maxWait, insert(session)));
         }
 
-        private Mono<Boolean> insert(MonitoredSession<?> link) {
-            return MySqlWaits.pipelined(link, maxWait, link.send(insert))
+        private Mono<Boolean> insert(MonitoredSession<?> session) {
+            return MySqlWaits.pipelined(session, maxWait, session.send(new Sql(INSERT, key, false)))
                     .thenReturn(true)
                     .onErrorReturn(dialect.errors()::isDuplicateKey, false);
         }
 
-        private Mono<Start> started(MonitoredSession<?> link, Mono<Boolean> isFirst) {
+        private Mono<Start> started(MonitoredSession<?> session, Mono<Boolean> isFirst) {
             MySqlErrors errors = dialect.errors();
-            return isFirst.flatMap(first -> first ? Mono.just(new Start(true, null)) : done(link))
-                    .onErrorMap(e -> errors.own(description(), Stage.OPEN, errors.ofOperation(description(), e)));
+            return isFirst.flatMap(first -> first ? Mono.just(new Start(true, null)) : done(session))
+                    .onErrorMap(e ->
+                            errors.translateGuardError(description, Stage.OPEN, errors.ofOperation(description, e)));
         }
 
-        /** The failed insert has locked the row, so it is there unless a trigger or another index rejected the id. */
-        private Mono<Start> done(MonitoredSession<?> link) {
-            return link.send(MySqlOperationSql.result(consumer, id)).map(reply -> {
+        /**
+         * Reads the result of a completed operation. The failed insert has locked the row, so it is there unless a
+         * trigger or another index rejected the id.
+         */
+        private Mono<Start> done(MonitoredSession<?> session) {
+            return session.send(new Sql(RESULT, key, false)).map(reply -> {
                 if (reply.rows().isEmpty()) {
-                    throw new FencingGuardException(
-                            Kind.PERMANENT,
-                            description()
-                                    + ": rejected as a duplicate, but the id is not stored; remove your own triggers"
-                                    + " and unique indexes from fencing_guard_operation",
-                            null);
+                    String message = "rejected as a duplicate, but the id is not stored; remove your own triggers"
+                            + " and unique indexes from fencing_guard_operation";
+                    throw MySqlErrors.permanent(description, message, null);
                 }
-                return new Start(false, MySqlOperationSql.parseResult((String) reply.value(0)));
+                return new Start(false, parseResult(reply));
             });
         }
 
-        /** Outside strict mode, the server cuts a long result without an error, so a query looks for that. */
+        /**
+         * Stores the result. Outside strict mode the server silently truncates a long one, so a query checks its
+         * length.
+         */
         @Override
-        public Mono<?> store(MonitoredSession<?> link, String result, int maxResult) {
-            FenceCall call = MySqlOperationSql.remember(consumer, id, result, maxResult);
-            Optional<FenceCall> truncated = MySqlOperationSql.truncated(consumer, id, result);
-            return link.send(call)
-                    .onErrorMap(e -> dialect.errors().ofResult(call.what(), e))
-                    .then(truncated.map(link::send).orElseGet(Mono::empty))
+        public Mono<?> store(MonitoredSession<?> session, String result, int maxResult) {
+            OperationLimits.requireResult(result, maxResult);
+            String hex = MySqlArguments.hex(result);
+            long bytes = hex.length() / 2;
+            String context = "result of " + description;
+            Mono<Reply> truncated = bytes <= TEXT_BYTES
+                    ? Mono.empty()
+                    : session.send(new Sql(TRUNCATED, List.of(key.get(0), key.get(1), bytes), false));
+            return session.send(new Sql(REMEMBER, List.of(hex, key.get(0), key.get(1)), false))
+                    .onErrorMap(e -> dialect.errors().ofResult(context, e))
+                    .then(truncated)
                     .filter(found -> !found.rows().isEmpty())
-                    .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(call.what(), null)))
-                    .onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e));
+                    .flatMap(isCut -> Mono.error(MySqlErrors.resultTooLong(context, null)))
+                    .onErrorMap(e -> dialect.translateGuardError(context, Stage.OPEN, e));
         }
 
-        /** A failed statement would not stop the commit, so the commit waits for the reply. */
+        /**
+         * Stores the result before the commit is sent, because on MySQL a failed statement would not stop that commit.
+         */
         @Override
         public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
             return store(transaction.monitored(), result, maxResult);
         }
 
         @Override
-        public Mono<String> lookUp(MonitoredSession<?> link) {
-            return link.send(MySqlOperationSql.lookUp(consumer, id))
+        public Mono<String> lookUp(MonitoredSession<?> session) {
+            return session.send(new Sql(LOOK_UP, key, false))
                     .filter(reply -> !reply.rows().isEmpty())
-                    .mapNotNull(reply -> MySqlOperationSql.parseResult((String) reply.value(0)));
+                    .mapNotNull(Id::parseResult);
+        }
+
+        private static @Nullable String parseResult(Reply reply) {
+            String hex = (String) reply.value(0);
+            return hex == null ? null : new String(HexFormat.of().parseHex(hex), UTF_8);
         }
     }
 
@@ -108,17 +160,20 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
     @Override
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
-        FenceCall call =
-                consumer == null ? MySqlOperationSql.forget(age, most) : MySqlOperationSql.forget(consumer, age, most);
+        // The consumer is a literal, so that the driver does not need to prepare the statement.
+        String filter = consumer == null ? "" : " AND resource = X'" + MySqlArguments.name("resource", consumer) + "'";
+        String owner = consumer == null ? "" : " of '" + excerpt(consumer) + "'";
+        String description = "deletion of operations" + owner + " older than " + Texts.duration(age);
+        Sql delete = Sql.of(FORGET.formatted(OperationLimits.ageInSeconds(age), filter, most));
         return runner.run(
-                dialect.unfenced(call.what(), Isolation.READ_COMMITTED),
-                transaction -> MySqlUpdates.count(transaction.monitored(), Sql.of(call))
-                        .onErrorMap(e -> dialect.translateGuardError(call.what(), Stage.OPEN, e)));
+                dialect.unfenced(description, Isolation.READ_COMMITTED),
+                transaction -> MySqlUpdateRunner.count(transaction.monitored(), delete)
+                        .onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e)));
     }
 
     /**
-     * When a first attempt rolls back, each waiting insert inherits a lock on the gap. They block each other, and the
-     * server ends all but one.
+     * Tells whether this attempt lost a deadlock to another. When a first attempt rolls back, each waiting insert
+     * inherits a gap lock. They block each other, and the server rolls back all but one.
      */
     @Override
     public boolean isOvertaken(Throwable error) {

@@ -8,33 +8,36 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.Loggers;
 
-/** The warnings of {@code verifySchema} about rights that only some programs need. They change nothing. */
-final class MySqlPrivileges {
-    /** A right, a statement that needs it, and the calls that send such a statement. */
-    private record Right(String name, String statement, String neededBy) {}
+/**
+ * Logs the warnings of {@code verifySchema} about missing privileges. They are not errors, because only some
+ * applications need each one. {@link MySqlDdlRunner} calls it. It is stateless, and changes nothing in the database.
+ */
+record MySqlPrivileges(MySqlErrors errors) {
+    /** A privilege, a statement that needs it, and the calls that send such a statement. */
+    private record Privilege(String name, String statement, String neededBy) {}
 
-    private static final List<Right> ON_TABLES = List.of(
-            new Right(
+    private static final List<Privilege> ON_TABLES = List.of(
+            new Privilege(
                     "INSERT on fencing_guard",
                     "INSERT INTO fencing_guard (resource) VALUES (0)",
                     "the first advance of a resource"),
-            new Right("UPDATE on fencing_guard", "UPDATE fencing_guard SET token = 0", "each advance and write"),
-            new Right(
+            new Privilege("UPDATE on fencing_guard", "UPDATE fencing_guard SET token = 0", "each advance and write"),
+            new Privilege(
                     "INSERT on fencing_guard_operation",
                     "INSERT INTO fencing_guard_operation (resource) VALUES (0)",
                     "writeOnce, Once and idempotent requests"),
-            new Right(
+            new Privilege(
                     "UPDATE on fencing_guard_operation",
                     "UPDATE fencing_guard_operation SET result = NULL",
                     "the stored results of Once and of idempotent requests"),
-            new Right(
+            new Privilege(
                     "DELETE on fencing_guard_operation",
                     "DELETE FROM fencing_guard_operation",
                     "the cleaning of old operation ids"));
 
     /**
-     * Replies with routines that run as another user, unless the guard ends sessions as an administrator. The server
-     * takes a session inside such a routine for one of that user.
+     * Lists routines that run as another user, unless the guard terminates sessions as an administrator. Inside such a
+     * routine a session counts as that user's, so the next holder may not kill it.
      */
     private static final String OF_OTHER_USERS = "SELECT CONVERT(ROUTINE_NAME USING utf8mb4)"
             + " FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = DATABASE() AND SECURITY_TYPE = 'DEFINER'"
@@ -42,41 +45,30 @@ final class MySqlPrivileges {
             + " AND NOT EXISTS (SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = DATABASE()"
             + " AND ROUTINE_NAME = 'fencing_guard_end_entry' AND SECURITY_TYPE = 'DEFINER') ORDER BY 1 LIMIT 5";
 
-    private final MySqlErrors errors;
-
-    MySqlPrivileges(MySqlErrors errors) {
-        this.errors = errors;
-    }
-
-    /** @param existing the reply of {@link MySqlSchema#EXISTING} */
-    Mono<Void> warn(MonitoredSession<?> link, List<String> existing) {
+    /** Logs all warnings, given the result of {@link MySqlSchema#EXISTING}. */
+    Mono<Void> warn(MonitoredSession<?> session, List<String> existing) {
         return Flux.fromIterable(ON_TABLES)
-                .concatMap(right -> probe(link, right))
-                .then(existing.contains(MySqlSchema.SWITCH) ? Mono.empty() : warnOfDefiners(link));
+                .concatMap(privilege -> probe(session, privilege))
+                .then(existing.contains(MySqlSchema.SWITCH) ? Mono.empty() : warnOfDefiners(session));
     }
 
-    /** The server checks the rights when it prepares a statement, and runs nothing. */
-    private Mono<Void> probe(MonitoredSession<?> link, Right right) {
-        return link.send("PREPARE reactive_lock_probe FROM '" + right.statement() + "'")
-                .then(link.send("DEALLOCATE PREPARE reactive_lock_probe"))
+    /** Tests a privilege with PREPARE, which checks it without running the statement. */
+    private Mono<Void> probe(MonitoredSession<?> session, Privilege privilege) {
+        return session.send("PREPARE reactive_lock_probe FROM '" + privilege.statement() + "'")
+                .then(session.send("DEALLOCATE PREPARE reactive_lock_probe"))
                 .then()
-                .onErrorResume(errors::isRejection, refusal -> {
-                    if (errors.lacksRight(refusal)) {
-                        Loggers.getLogger(MySqlPrivileges.class)
-                                .warn(
-                                        "The guard's database user lacks the right {}. Grant it if you need {}",
-                                        right.name(),
-                                        right.neededBy());
-                    } else {
-                        Loggers.getLogger(MySqlPrivileges.class)
-                                .warn("Could not test the guard's right {}: {}", right.name(), refusal.getMessage());
-                    }
+                .onErrorResume(errors::isRejection, rejection -> {
+                    String message = errors.lacksPrivilege(rejection)
+                            ? "The guard's database user lacks the right " + privilege.name()
+                                    + ". Grant it if you need " + privilege.neededBy()
+                            : "Could not test the guard's right " + privilege.name() + ": " + rejection.getMessage();
+                    Loggers.getLogger(MySqlPrivileges.class).warn(message);
                     return Mono.empty();
                 });
     }
 
-    private static Mono<Void> warnOfDefiners(MonitoredSession<?> link) {
-        return link.send(OF_OTHER_USERS)
+    private static Mono<Void> warnOfDefiners(MonitoredSession<?> session) {
+        return session.send(OF_OTHER_USERS)
                 .map(Reply::texts)
                 .filter(routines -> !routines.isEmpty())
                 .doOnNext(routines -> Loggers.getLogger(MySqlPrivileges.class)

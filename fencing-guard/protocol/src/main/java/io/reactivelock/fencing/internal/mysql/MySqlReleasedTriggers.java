@@ -12,14 +12,16 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The guard's knowledge of triggers that an earlier release has created. They know no entries, and accept a write only
- * after a check that has written the fence's row. A released client restores them whenever it calls {@code enforce}.
- * The answer only decides on that extra check: without it, such a trigger rejects the write. Thread-safe.
+ * Caches whether any enforced table has the triggers of release 2026-12-29, which a client of that release restores
+ * whenever it calls {@code enforce}. All connections of a guard share one instance. Thread-safe.
+ *
+ * <p>Those triggers accept a write only after a check that has written the fence row, so {@link MySqlTransactionFence}
+ * sends that extra check first. An outdated cache is safe: the trigger then rejects the write.
  */
 final class MySqlReleasedTriggers {
     private static final Logger LOG = Loggers.getLogger(MySqlReleasedTriggers.class);
 
-    private static final Duration LONGEST_DETOUR = Duration.ofSeconds(2);
+    private static final Duration SECOND_CONNECTION_TIMEOUT = Duration.ofSeconds(2);
 
     private final CallRunner<?> runner;
     private volatile @Nullable Boolean exist;
@@ -29,44 +31,46 @@ final class MySqlReleasedTriggers {
     }
 
     /** Tells whether a statement may need the extra check. */
-    boolean concern(UserStatement statement, boolean hasPassedRow) {
-        return statement.weight() == StatementKind.WRITE && !hasPassedRow && !Boolean.FALSE.equals(exist);
+    boolean needExtraCheck(UserStatement statement, boolean hasWrittenFenceRow) {
+        return statement.weight() == StatementKind.WRITE && !hasWrittenFenceRow && !Boolean.FALSE.equals(exist);
     }
 
     /**
-     * Asks the database at first, and again after {@link #forget}.
+     * Emits whether such triggers exist. It queries the database on the first call, and again after {@link
+     * #invalidate}.
      *
-     * @param keepsSnapshot whether further statements can follow in the link's transaction
+     * @param keepsSnapshot whether further statements can follow in the session's transaction
      */
-    Mono<Boolean> exist(MonitoredSession<?> link, boolean keepsSnapshot) {
+    Mono<Boolean> exist(MonitoredSession<?> session, boolean keepsSnapshot) {
         return Mono.justOrEmpty(exist)
-                .switchIfEmpty(Mono.defer(() -> ask(link, keepsSnapshot).map(tables -> {
-                    boolean isAny = !tables.rows().isEmpty();
-                    if (isAny) {
-                        LOG.warn(
-                                "The tables {} have the triggers of an earlier release, so each transaction under a lock waits"
-                                        + " for the holder's other ones. Call enforce for these tables again",
-                                tables.texts());
-                    }
-                    exist = isAny;
-                    return isAny;
-                })));
+                .switchIfEmpty(Mono.defer(() -> queryTables(session, keepsSnapshot)
+                        .map(tables -> {
+                            boolean isAny = !tables.rows().isEmpty();
+                            if (isAny) {
+                                LOG.warn(
+                                        "The tables {} have the triggers of an earlier release, so each transaction under a lock waits"
+                                                + " for the holder's other ones. Call enforce for these tables again",
+                                        tables.texts());
+                            }
+                            exist = isAny;
+                            return isAny;
+                        })));
     }
 
     /**
-     * MySQL's catalog is an InnoDB table, so the question would give the application's transaction its snapshot too early.
-     * It therefore goes over a second connection, unless none can be had.
+     * Lists the affected tables. MySQL's catalogue uses InnoDB, so the query would create the application's snapshot
+     * too early. It therefore uses a second connection if one is available.
      */
-    private Mono<Reply> ask(MonitoredSession<?> link, boolean keepsSnapshot) {
-        Mono<Reply> onOwn = Mono.defer(() -> link.sendWithoutTimeout(MySqlTriggers.RELEASED));
+    private Mono<Reply> queryTables(MonitoredSession<?> session, boolean keepsSnapshot) {
+        Mono<Reply> onOwn = Mono.defer(() -> session.sendWithoutTimeout(MySqlTriggers.RELEASED));
         return keepsSnapshot
                 ? runner.queryOutsidePool(MySqlTriggers.RELEASED)
-                        .timeout(LONGEST_DETOUR)
+                        .timeout(SECOND_CONNECTION_TIMEOUT)
                         .onErrorResume(noAnswer -> onOwn)
                 : onOwn;
     }
 
-    void forget() {
+    void invalidate() {
         exist = null;
     }
 }

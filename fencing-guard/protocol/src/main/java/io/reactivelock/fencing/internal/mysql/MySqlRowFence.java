@@ -4,8 +4,6 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 import static io.reactivelock.fencing.internal.mysql.MySqlArguments.holder;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.RowFence;
@@ -13,14 +11,18 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** The calls of one holder on the rows of one key of a {@link RowFence}. Immutable. */
+/**
+ * Builds the SQL for a {@link RowFence}, which keeps the token in the columns {@code fence} and {@code fence_holder} of
+ * the user's own table. An instance covers one token and the rows of one key. {@link MySqlUpdateRunner} sends its
+ * statements. Immutable.
+ */
 final class MySqlRowFence {
     private static final String IS_OWN = "fence = ? AND fence_holder = UNHEX(?)";
 
     private final MySqlTable table;
     private final String resource;
     private final FencingToken token;
-    private final String what;
+    private final String description;
     private final String hasKey;
     private final List<Object> key;
     private final List<Object> own;
@@ -32,7 +34,7 @@ final class MySqlRowFence {
         this.table = MySqlTable.parse(rows.table());
         this.resource = rows.prefix() + Objects.requireNonNull(key, "key");
         this.token = token;
-        this.what = MySqlFenceSql.what(operation, resource, token);
+        this.description = MySqlFenceSql.describe(operation, resource, token);
         String column = MySqlTable.quoted(rows.column());
         // the first comparison uses the index; the second keeps apart keys that MySQL equates, such as 7 and 07
         this.hasKey = column + " = ? AND CAST(CONVERT(" + column + " USING utf8mb4) AS BINARY) = UNHEX(?)";
@@ -41,8 +43,8 @@ final class MySqlRowFence {
     }
 
     /** Returns the statements that add the missing columns, given the reply of {@link MySqlTable#columns}. */
-    static List<String> addColumns(String what, MySqlTable table, List<String> columns) {
-        table.requireInnoDb(what, columns);
+    static List<String> addColumns(String description, MySqlTable table, List<String> columns) {
+        table.requireInnoDb(description, columns);
         return Stream.of("fence BIGINT", "fence_holder BINARY(16)")
                 .filter(wanted ->
                         columns.stream().noneMatch(wanted.substring(0, wanted.indexOf(' '))::equalsIgnoreCase))
@@ -50,12 +52,8 @@ final class MySqlRowFence {
                 .toList();
     }
 
-    String what() {
-        return what;
-    }
-
-    String resource() {
-        return resource;
+    String description() {
+        return description;
     }
 
     /** Returns the call that advances the rows. Send it in a transaction, followed by {@link #state}. */
@@ -96,18 +94,19 @@ final class MySqlRowFence {
             throw new StaleTokenException(resource, token.value(), numbers[3], null);
         }
         if (all == 0 && needsRows) {
-            throw new FencingGuardException(
-                    Kind.PERMANENT,
-                    what + ": table " + excerpt(table.sql()) + " has no row with this key; insert the row first",
+            throw MySqlErrors.permanent(
+                    description,
+                    "table " + excerpt(table.sql()) + " has no row with this key; insert the row first",
                     null);
         }
         if (owned < all) {
-            throw new FencingGuardException(
-                    Kind.PERMANENT, what + ": the token was not advanced on all rows of the key: advance first", null);
+            throw MySqlErrors.permanent(
+                    description, "the token was not advanced on all rows of the key: advance first", null);
         }
     }
 
     private FenceCall call(String sql, int first, Stream<List<Object>> parameters) {
-        return new FenceCall(what, sql, first, parameters.flatMap(List::stream).toList());
+        return new FenceCall(
+                description, sql, first, parameters.flatMap(List::stream).toList());
     }
 }

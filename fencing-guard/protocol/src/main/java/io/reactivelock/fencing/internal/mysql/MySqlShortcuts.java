@@ -12,9 +12,9 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The choice between a shortcut and the general procedure with the same effect. A shortcut costs the server less, but
- * a migrated schema can lack it, and a user can have the right to call only the older procedures. Both forms keep every
- * rule, so a wrong choice only costs time. Thread-safe.
+ * Chooses between an optional {@code fencing_guard_quick_*} procedure and the general procedures that it replaces. A
+ * shortcut costs the server less, but an older schema can lack it, or the user may not execute it. Both are safe, so a
+ * wrong choice only costs time. All connections of a guard share one instance. Thread-safe.
  */
 final class MySqlShortcuts {
     private static final Logger LOG = Loggers.getLogger(MySqlShortcuts.class);
@@ -27,9 +27,9 @@ final class MySqlShortcuts {
     }
 
     /**
-     * Sends one of the two calls. The server refuses a missing procedure before anything has changed, so the general
-     * call can follow it. That call must succeed before the shortcuts count as missing: a session that an application
-     * has left in another database finds neither.
+     * Sends the shortcut, or else the general call. The server rejects a missing procedure before anything has changed.
+     * The shortcut counts as missing only once the general call succeeds, because a session that the application has
+     * switched to another database finds neither.
      */
     Mono<Reply> send(String procedure, Supplier<Mono<Reply>> shortcut, Supplier<Mono<Reply>> general) {
         if (missing.contains(procedure)) {
@@ -39,8 +39,8 @@ final class MySqlShortcuts {
                 .onErrorResume(errors::lacksShortcut, e -> general.get().doOnNext(reply -> addMissing(procedure)));
     }
 
-    /** Learns from a reply of {@link MySqlSchema#EXISTING}, which also shows shortcuts that were added later. */
-    void learnFrom(Collection<String> existing) {
+    /** Updates the missing shortcuts from the result of {@link MySqlSchema#EXISTING}. */
+    void refresh(Collection<String> existing) {
         List<String> absent = MySqlSchema.missingShortcuts(existing);
         absent.forEach(this::addMissing);
         missing.retainAll(absent);

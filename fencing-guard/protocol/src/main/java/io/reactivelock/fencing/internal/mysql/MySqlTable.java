@@ -2,15 +2,14 @@ package io.reactivelock.fencing.internal.mysql;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
-import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.internal.session.Sql;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The name of a user's table.
+ * The parsed name of a user's table, as passed to {@code enforce}, {@code lift} or a row fence. It quotes the name for
+ * SQL, and builds catalogue queries for it. Immutable.
  *
  * @param database the unquoted database, or empty for that of the session
  * @param name the unquoted table
@@ -41,35 +40,30 @@ record MySqlTable(String database, String name) {
 
     /** Returns the quoted name for a statement. */
     String sql() {
-        return beside(name);
+        return inSameDatabase(name);
     }
 
-    /** Returns the call that replies with one text for each column, if the table uses InnoDB. */
-    FenceCall columns(String what) {
-        return new FenceCall(
-                what,
-                "SELECT CONVERT(COLUMN_NAME USING utf8mb4) FROM information_schema.COLUMNS WHERE "
-                        + isNamed("TABLE_SCHEMA", "TABLE_NAME")
-                        + " AND EXISTS (SELECT 1 FROM information_schema.TABLES AS t WHERE "
-                        + isNamed("t.TABLE_SCHEMA", "t.TABLE_NAME")
-                        + " AND t.ENGINE = 'InnoDB') ORDER BY ORDINAL_POSITION",
-                0,
-                List.of(database, name, database, name));
+    /** Returns the call that replies with one row for each column, if the table uses InnoDB. */
+    Sql columns() {
+        String sql = "SELECT CONVERT(COLUMN_NAME USING utf8mb4) FROM information_schema.COLUMNS WHERE "
+                + isNamed("TABLE_SCHEMA", "TABLE_NAME")
+                + " AND EXISTS (SELECT 1 FROM information_schema.TABLES AS t WHERE "
+                + isNamed("t.TABLE_SCHEMA", "t.TABLE_NAME")
+                + " AND t.ENGINE = 'InnoDB') ORDER BY ORDINAL_POSITION";
+        return new Sql(sql, List.of(database, name, database, name), false);
     }
 
     /** Throws if the reply of {@link #columns} is empty. Other engines would keep the rows of a rejected write. */
-    void requireInnoDb(String what, List<String> columns) {
+    void requireInnoDb(String description, List<String> columns) {
         if (columns.isEmpty()) {
-            throw new FencingGuardException(
-                    Kind.PERMANENT,
-                    what + ": the table is missing, or does not use InnoDB; check its name and this user's rights on"
-                            + " it, or run ALTER TABLE ... ENGINE = InnoDB",
-                    null);
+            String message = "the table is missing, or does not use InnoDB; check its name and this user's rights on"
+                    + " it, or run ALTER TABLE ... ENGINE = InnoDB";
+            throw MySqlErrors.permanent(description, message, null);
         }
     }
 
     /** Returns the quoted name of an object in the table's database. */
-    String beside(String object) {
+    String inSameDatabase(String object) {
         return database.isEmpty() ? quoted(object) : quoted(database) + "." + quoted(object);
     }
 
@@ -78,7 +72,7 @@ record MySqlTable(String database, String name) {
         return isDatabase(databaseColumn) + " AND " + nameColumn + " = ?";
     }
 
-    /** Returns a condition with one parameter: the database, or an empty text for that of the session. */
+    /** Returns a condition with one parameter: the database, or an empty string for that of the session. */
     static String isDatabase(String column) {
         return column + " = COALESCE(NULLIF(?, ''), DATABASE())";
     }

@@ -2,12 +2,11 @@ package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.BeginOptions;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.TransactionFence;
-import io.reactivelock.fencing.internal.mysql.MySqlEntryCalls.Left;
+import io.reactivelock.fencing.internal.mysql.MySqlLeaseChecker.OpenTransaction;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.internal.text.StatementKind;
@@ -22,11 +21,14 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The entries on MySQL and MariaDB. An entry only shows the session to the next holder and to enforced tables. The check
- * is a step of its own, which precedes each commit and each statement that may commit. It comes last because its lock
- * makes every advance wait. The comparison at the entry only spares a stale holder its work.
+ * Sends the entry check and the commit check for an application's transactions on one fenced MySQL or MariaDB
+ * connection. The JDBC and R2DBC wrappers call it around each statement, begin, commit and rollback.
  *
- * <p>DDL or a deadlock ends a transaction there, but the session accepts further statements. Auto-commit is therefore
+ * <p>The entry check makes the session visible to the next holder and to enforced tables, and rejects a stale token
+ * early. Safety rests on the commit check, which precedes each commit and each statement that may commit. It comes
+ * last because its lock makes every advance wait.
+ *
+ * <p>DDL or a deadlock ends a MySQL transaction, but the session accepts further statements. Auto-commit is therefore
  * off from the entry to the end, so that these statements wait for a check too. The exception is a statement that can
  * commit by itself anyway. It runs in real auto-commit, where a named lock keeps the next holder out.
  *
@@ -38,7 +40,7 @@ import reactor.util.Loggers;
  * a statement or a mode has come since     USED
  * a procedure or DDL has passed its check  CALLED
  * the application begins                                EXPLICIT               that of the session
- * it has begun before the loan                          EXPLICIT               AUTO_COMMIT
+ * it has begun before the checkout                      EXPLICIT               AUTO_COMMIT
  * a write in auto-commit                                HIDDEN                 AUTO_COMMIT
  * one that can commit, where that is safe               NONE                   AUTO_COMMIT
  * a statement leaves its own transaction                EXPLICIT
@@ -48,8 +50,8 @@ import reactor.util.Loggers;
  * a commit, a rollback, or no transaction  OUTSIDE      IMPLICIT               MANUAL
  * }</pre>
  *
- * <p>{@link MySqlAutoCommitEmulation} decides the step after a statement. The fields describe one transaction. Its steps follow
- * each other, but can run on different threads.
+ * <p>{@link MySqlAutoCommitEmulation} decides the step after a statement. The fields describe one transaction. Its
+ * steps follow each other, but can run on different threads.
  */
 final class MySqlTransactionFence implements TransactionFence {
 
@@ -57,15 +59,15 @@ final class MySqlTransactionFence implements TransactionFence {
 
     private static final String OWN_CHECK = "SAVEPOINT reactive_lock_checked";
 
-    /** What the session has of the guard. It only grows until the end of the transaction. */
+    /** How far the transaction has progressed. The state only moves forward until the transaction ends. */
     private enum Entry {
         OUTSIDE,
-        /** It may have named locks or variables, so it must leave. */
+        /** The session may have the guard's named locks or variables, so it needs {@code fencing_guard_leave}. */
         UNCERTAIN,
         ENTERED,
-        /** It has also got a statement or a mode for the transaction, which the guard must therefore not end. */
+        /** The application has sent a statement or SET TRANSACTION, so the guard must not restart the transaction. */
         USED,
-        /** It has also run a procedure or DDL, whose commits nobody has checked one by one. */
+        /** The application has run a procedure or DDL, whose commits were not checked individually. */
         CALLED
     }
 
@@ -75,7 +77,9 @@ final class MySqlTransactionFence implements TransactionFence {
         IMPLICIT,
         /** The application, so that a further BEGIN would commit it. */
         EXPLICIT,
-        /** The application in auto-commit, but a deadlock has rolled it back. The bare session is in auto-commit again. */
+        /**
+         * The application in auto-commit, but a deadlock has rolled it back. The plain session is in auto-commit again.
+         */
         UNDONE,
         /** The guard, while the application believes that no transaction is open. */
         HIDDEN,
@@ -86,19 +90,19 @@ final class MySqlTransactionFence implements TransactionFence {
     /** The application's mode of auto-commit. */
     private enum Mode {
         MANUAL,
-        /** The bare session would be in auto-commit if a statement ended the transaction. */
+        /** The plain session would be in auto-commit if a statement ended the transaction. */
         AUTO_COMMIT,
         /** The session returns to auto-commit at the end, and the driver then turns it off. */
         TURNED_MANUAL
     }
 
-    private final MonitoredSession<?> link;
-    private final MySqlFences fences;
+    private final MonitoredSession<?> monitored;
+    private final MySqlGuardState shared;
     private final MySqlErrors errors;
-    private final String what;
-    private final SessionState notes;
-    private final MySqlEntryCalls calls;
-    private final MySqlAutoCommitEmulation sequels;
+    private final String description;
+    private final SessionState sessionState;
+    private final MySqlLeaseChecker calls;
+    private final MySqlAutoCommitEmulation autoCommit;
 
     private volatile Entry entry = Entry.OUTSIDE;
     private volatile Begin begin = Begin.IMPLICIT;
@@ -113,25 +117,24 @@ final class MySqlTransactionFence implements TransactionFence {
     private volatile boolean needsDriver;
 
     /** Whether the extra check for {@link MySqlReleasedTriggers} is done or needless in this transaction. */
-    private volatile boolean hasPassedRow;
+    private volatile boolean hasWrittenFenceRow;
 
     /** Whether the application has called {@code check} itself, and so relies on this very transaction. */
     private volatile boolean hasOwnCheck;
 
     MySqlTransactionFence(
-            MonitoredSession<?> link,
-            MySqlFences fences,
-            MySqlErrors errors,
-            String what,
+            MonitoredSession<?> monitored,
+            MySqlGuardState shared,
+            String description,
             SortedMap<String, FencingToken> tokens,
-            SessionState notes) {
-        this.link = link;
-        this.fences = fences;
-        this.errors = errors;
-        this.what = what;
-        this.notes = notes;
-        this.calls = new MySqlEntryCalls(link, fences, errors, what, tokens);
-        this.sequels = new MySqlAutoCommitEmulation(link, calls, fences.warnings(), what);
+            SessionState sessionState) {
+        this.monitored = monitored;
+        this.shared = shared;
+        this.errors = shared.errors();
+        this.description = description;
+        this.sessionState = sessionState;
+        this.calls = new MySqlLeaseChecker(monitored, shared, description, tokens);
+        this.autoCommit = new MySqlAutoCommitEmulation(monitored, calls, shared.warnings(), description);
     }
 
     private void reach(Entry next) {
@@ -156,34 +159,37 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * The comparison runs in a short transaction of its own, so that it gives the application's transaction no snapshot.
-     * It is left out after a SET TRANSACTION, because that mode applies only to the very next transaction.
+     * Sends the entry check. It compares the tokens in a separate short transaction, so that the application's gets no
+     * snapshot. It skips the comparison after SET TRANSACTION, which applies only to the very next transaction.
      */
     private Mono<Void> enter(Set<String> due, String furtherStep) {
-        boolean hasMode = notes.takePendingMode();
+        boolean hasMode = sessionState.takePendingMode();
         String steps = "enter," + (hasMode ? "" : "compare,") + (mode == Mode.MANUAL ? "" : "resume,");
         return calls.enter(due, steps + furtherStep)
                 .doFirst(() -> reach(Entry.UNCERTAIN))
                 .doOnSuccess(entered -> reach(hasMode ? Entry.USED : Entry.ENTERED));
     }
 
-    /** The driver would send a BEGIN, which commits, unless the server has reported an open transaction. */
+    /**
+     * Begins the application's transaction. If one is open already, a commit check precedes the driver's BEGIN, which
+     * would commit it.
+     */
     @Override
-    public Mono<Void> begin(Mono<Void> ofDriver, BeginOptions beginning) {
+    public Mono<Void> begin(Mono<Void> driverCall, BeginOptions beginning) {
         if (begin == Begin.EXPLICIT) {
-            return beginning.isPlain() ? Mono.empty() : check().then(ofDriver);
+            return beginning.isPlain() ? Mono.empty() : check().then(driverCall);
         }
         begin = Begin.EXPLICIT;
         if (hasEntered()) {
             needsDriver = true;
-            return check().then(ofDriver);
+            return check().then(driverCall);
         }
-        mode = link.session().state() == SqlSession.State.AUTO_COMMIT ? Mode.AUTO_COMMIT : Mode.MANUAL;
+        mode = monitored.session().state() == SqlSession.State.AUTO_COMMIT ? Mode.AUTO_COMMIT : Mode.MANUAL;
         needsDriver |= !beginning.isPlain() || mode == Mode.MANUAL;
         if (!needsDriver) {
             return enter(Set.of(), "begin");
         }
-        return beginning.isReadOnly() ? ofDriver : enter(Set.of(), "").then(ofDriver);
+        return beginning.isReadOnly() ? driverCall : enter(Set.of(), "").then(driverCall);
     }
 
     @Override
@@ -209,8 +215,9 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * A statement that can commit would see and end a hidden transaction, so it gets none if named locks suffice. A
-     * plain write or batch keeps that transaction, which also stops the advance of a release without named locks.
+     * Prepares a statement that the application sends in auto-commit mode. A statement that can commit would see and
+     * end a hidden transaction, so it gets none if named locks suffice. A plain write or batch keeps that transaction,
+     * which also stops the advance of a release without named locks.
      */
     @Override
     public Mono<Void> beforeAutoCommitStatement(
@@ -218,33 +225,38 @@ final class MySqlTransactionFence implements TransactionFence {
         mode = Mode.AUTO_COMMIT;
         begin = Begin.HIDDEN;
         if (!statement.mayWrite() || !MySqlAutoCommitEmulation.needsCheck(statement)) {
-            return hide(statement, due, stopAutoCommit);
+            return openHidden(statement, due, stopAutoCommit);
         }
-        Mono<String> reason = notes.hasPendingMode()
+        Mono<String> reason = sessionState.hasPendingMode()
                 ? Mono.just("a SET may have chosen the mode of the next transaction")
                 : calls.needsTransaction(false);
-        return reason.doOnNext(fences.warnings()::hidden)
+        return reason.doOnNext(shared.warnings()::hidden)
                 .hasElement()
-                .flatMap(hides ->
-                        hides ? hide(statement, due, stopAutoCommit) : runAlone(statement, due, stopAutoCommit));
+                .flatMap(hides -> hides
+                        ? openHidden(statement, due, stopAutoCommit)
+                        : prepareAutoCommit(statement, due, stopAutoCommit));
     }
 
-    /** A driver with several hosts changes its session between statements, unless it knows of the transaction. */
-    private Mono<Void> hide(UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
+    /**
+     * Opens a hidden transaction for a statement. It turns auto-commit off through the driver, which could otherwise
+     * switch hosts between statements.
+     */
+    private Mono<Void> openHidden(
+            UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         return stopAutoCommit
                 .then(open(due))
                 .then(Mono.defer(() -> statement.mayWrite() ? hold(statement) : Mono.empty()))
-                .then(Mono.defer(() -> sequels.beforeHidden(statement)));
+                .then(Mono.defer(() -> autoCommit.beforeHidden(statement)));
     }
 
-    private Mono<Void> runAlone(
+    private Mono<Void> prepareAutoCommit(
             UserStatement statement, SortedMap<String, FencingToken> due, Mono<Void> stopAutoCommit) {
         return open(due)
-                .then(Mono.defer(() -> calls.holdAlone().onErrorMap(this::ofCheck)))
-                .flatMap(isAutoCommitStatement -> {
+                .then(Mono.defer(() -> calls.holdInAutoCommit().onErrorMap(this::translateCheckError)))
+                .flatMap(isInAutoCommit -> {
                     noteCall(statement);
-                    if (!isAutoCommitStatement) {
-                        return stopAutoCommit.then(sequels.beforeHidden(statement));
+                    if (!isInAutoCommit) {
+                        return stopAutoCommit.then(autoCommit.beforeHidden(statement));
                     }
                     begin = Begin.NONE;
                     adopt = stopAutoCommit;
@@ -252,27 +264,30 @@ final class MySqlTransactionFence implements TransactionFence {
                 });
     }
 
-    /** A failed check leaves the session able to write, so the statement waits for each reply. */
+    /**
+     * Sends the checks that a statement in a transaction needs. The statement must wait for their replies, because the
+     * session can still write after a failed check.
+     */
     @Override
     public Mono<Void> before(UserStatement statement, boolean isReadOnly, UnaryOperator<Mono<Void>> step) {
         if (begin == Begin.UNDONE) {
             begin = mode == Mode.AUTO_COMMIT ? Begin.HIDDEN : Begin.IMPLICIT;
         }
         boolean enters = !hasEntered() && (statement.needsEntry(isReadOnly) || statement.has(StatementKind.BEGIN));
-        boolean isEmpty = enters && !notes.mayHaveUnseenWrites();
-        if (isEmpty && statement.opens() && !statement.mayWrite() && notes.hasPendingMode()) {
+        boolean isEmpty = enters && !sessionState.mayHaveUnseenWrites();
+        if (isEmpty && statement.opens() && !statement.mayWrite() && sessionState.hasPendingMode()) {
             // This BEGIN has nothing to commit, and a check would use up the mode that is meant for it.
             return step.apply(enter(Set.of(), ""));
         }
         if (!enters
                 && !MySqlAutoCommitEmulation.needsCheck(statement)
-                && !fences.releasedTriggers().concern(statement, hasPassedRow)) {
+                && !shared.releasedTriggers().needExtraCheck(statement, hasWrittenFenceRow)) {
             noteUse();
             return Mono.empty();
         }
         return step.apply((enters ? enter(Set.of(), "") : Mono.<Void>empty())
                 .then(Mono.defer(() -> hold(statement)))
-                .then(Mono.defer(() -> mode == Mode.AUTO_COMMIT ? sequels.beforeBegun(statement) : Mono.empty())));
+                .then(Mono.defer(() -> mode == Mode.AUTO_COMMIT ? autoCommit.beforeBegun(statement) : Mono.empty())));
     }
 
     @Override
@@ -282,22 +297,22 @@ final class MySqlTransactionFence implements TransactionFence {
 
     /** Checks ahead of a statement that may commit, or that a released trigger would reject. */
     private Mono<Void> hold(UserStatement statement) {
-        boolean isFirst = entry == Entry.ENTERED && begin == Begin.IMPLICIT && !notes.isExposed();
+        boolean isFirst = entry == Entry.ENTERED && begin == Begin.IMPLICIT && !sessionState.isExposed();
         reach(Entry.UNCERTAIN);
         noteUse();
         if (MySqlAutoCommitEmulation.needsCheck(statement)) {
             return checkBefore(statement, isFirst)
-                    .onErrorMap(this::ofCheck)
+                    .onErrorMap(this::translateCheckError)
                     .doOnSuccess(held -> noteCall(statement))
                     .then();
         }
-        return fences.releasedTriggers().concern(statement, hasPassedRow)
-                ? fences.releasedTriggers()
-                        .exist(link, begin != Begin.HIDDEN)
+        return shared.releasedTriggers().needExtraCheck(statement, hasWrittenFenceRow)
+                ? shared.releasedTriggers()
+                        .exist(monitored, begin != Begin.HIDDEN)
                         .filter(Boolean::booleanValue)
                         .flatMap(exist -> calls.hold("write"))
-                        .doOnSuccess(passed -> hasPassedRow = true)
-                        .onErrorMap(this::ofCheck)
+                        .doOnSuccess(passed -> hasWrittenFenceRow = true)
+                        .onErrorMap(this::translateCheckError)
                         .then()
                 : Mono.empty();
     }
@@ -332,13 +347,16 @@ final class MySqlTransactionFence implements TransactionFence {
                                 || begin == Begin.HIDDEN));
     }
 
-    /** A statement that ends the transaction does so without the driver's methods, as on the bare connection. */
+    /**
+     * Decides the step after a statement. If its SQL ended the transaction, the driver's commit and rollback are not
+     * called.
+     */
     @Override
     public Mono<AfterStatement> after(UserStatement statement, boolean hasFailed) {
-        hasPassedRow = false;
+        hasWrittenFenceRow = false;
         hasOwnCheck &= hasFailed || !statement.ends() || statement.opens();
-        return sequel(statement, hasFailed).doOnNext(sequel -> {
-            if (sequel != AfterStatement.STAY) {
+        return nextStep(statement, hasFailed).doOnNext(step -> {
+            if (step != AfterStatement.STAY) {
                 needsDriver = false;
             } else if (begin != Begin.IMPLICIT || (statement.opens() && !hasFailed)) {
                 begin = Begin.EXPLICIT;
@@ -346,49 +364,51 @@ final class MySqlTransactionFence implements TransactionFence {
         });
     }
 
-    /** Chooses the step that leaves the session as a bare connection would be after the same statement. */
-    private Mono<AfterStatement> sequel(UserStatement statement, boolean hasFailed) {
+    /** Chooses the step that leaves the session as a plain connection would be after the same statement. */
+    private Mono<AfterStatement> nextStep(UserStatement statement, boolean hasFailed) {
         if (begin == Begin.NONE) {
-            return ask(calls.afterAlone())
-                    .flatMap(left -> left == Left.NONE
+            return queryOpenTransaction(calls.afterAutoCommit())
+                    .flatMap(open -> open == OpenTransaction.NONE
                             ? Mono.just(AfterStatement.LEAVE)
                             : adopt.thenReturn(AfterStatement.STAY));
         }
         if (begin == Begin.UNDONE && !MySqlAutoCommitEmulation.needsCheck(statement)) {
-            notes.loseCounts();
+            sessionState.loseCounts();
             return Mono.just(AfterStatement.COMMIT); // a driver may have sent the rest of its batch after the deadlock
         }
         boolean isHidden = begin == Begin.HIDDEN;
         if (isHidden && !MySqlAutoCommitEmulation.needsCheck(statement)) {
-            notes.loseCounts();
-            return sequels.ofPlain(statement, hasFailed);
+            sessionState.loseCounts();
+            return autoCommit.afterPlainWrites(statement, hasFailed);
         }
         // An own check must fail the next commit if its transaction has ended, so that transaction stays.
-        AfterStatement known = MySqlAutoCommitEmulation.byText(
+        AfterStatement known = MySqlAutoCommitEmulation.decideFromSql(
                 statement, hasFailed, isHidden, mode == Mode.AUTO_COMMIT && !hasOwnCheck);
         if (known != null) {
             if (isHidden && !statement.has(StatementKind.BEGIN)) {
-                notes.loseCounts();
+                sessionState.loseCounts();
             }
             return Mono.just(known);
         }
-        return ask(calls.afterStatement()).flatMap(left -> sequels.byServer(left, statement, hasFailed, isHidden));
+        return queryOpenTransaction(calls.afterStatement())
+                .flatMap(open -> autoCommit.decideFromServer(open, statement, hasFailed, isHidden));
     }
 
-    private Mono<Left> ask(Mono<Left> question) {
-        notes.loseCounts();
-        return question.onErrorMap(e -> errors.endsConnection(e) ? e : calls.ofCheckAfterStatement(e))
-                .doOnNext(left -> entry = left == Left.NONE ? Entry.OUTSIDE : entry);
+    private Mono<OpenTransaction> queryOpenTransaction(Mono<OpenTransaction> query) {
+        sessionState.loseCounts();
+        return query.onErrorMap(e -> errors.endsConnection(e) ? e : calls.translateAfterProcedure(e))
+                .doOnNext(open -> entry = open == OpenTransaction.NONE ? Entry.OUTSIDE : entry);
     }
 
     @Override
     public @Nullable String obstacle(UserStatement statement, boolean isAutoCommitStatement) {
-        return MySqlStatements.obstacle(statement, isAutoCommitStatement, notes.hasLostCounts());
+        return MySqlStatementParser.obstacle(statement, isAutoCommitStatement, sessionState.hasLostCounts());
     }
 
     /**
-     * A released client can have enforced a table since this process asked. After an own check, a deadlock must fail the
-     * commit, so the transaction stays.
+     * Updates the state after a statement's error, and returns that error. A deadlock ends the transaction, unless the
+     * application called {@code check}, whose commit must then fail. A trigger's rejection clears the cache of old
+     * triggers, because an older client may have restored them.
      */
     @Override
     public Throwable explain(Throwable error) {
@@ -396,7 +416,7 @@ final class MySqlTransactionFence implements TransactionFence {
             begin = Begin.UNDONE;
         }
         if (errors.isUnguarded(error)) {
-            fences.releasedTriggers().forget();
+            shared.releasedTriggers().invalidate();
         }
         return error;
     }
@@ -406,12 +426,16 @@ final class MySqlTransactionFence implements TransactionFence {
         return entry.compareTo(Entry.ENTERED) >= 0;
     }
 
-    /** A savepoint exists only in the checked transaction, so the commit can tell that one from a later one. */
+    /**
+     * Sets a savepoint before the application's own {@code check}, so that the commit can verify it is the same
+     * transaction.
+     */
     @Override
     public Mono<Void> beforeOwnCheck() {
-        return Mono.defer(() -> hasOwnCheck || link.session().state() != SqlSession.State.OPEN
+        return Mono.defer(() -> hasOwnCheck || monitored.session().state() != SqlSession.State.OPEN
                 ? Mono.empty()
-                : link.sendWithoutTimeout(OWN_CHECK)
+                : monitored
+                        .sendWithoutTimeout(OWN_CHECK)
                         .doOnSuccess(set -> hasOwnCheck = true)
                         .then());
     }
@@ -419,69 +443,73 @@ final class MySqlTransactionFence implements TransactionFence {
     @Override
     public Mono<Void> check() {
         reach(Entry.UNCERTAIN);
-        return calls.hold("check").onErrorMap(this::ofCheck).then();
+        return calls.hold("check").onErrorMap(this::translateCheckError).then();
     }
 
-    /** One procedure checks, commits and leaves, and only its own row confirms the commit. */
+    /** Checks, commits and releases the named locks in one procedure call. Only its result row confirms the commit. */
     @Override
-    public Mono<Void> commit(Mono<Void> ofDriver) {
+    public Mono<Void> commit(Mono<Void> driverCall) {
         Mono<?> isStillChecked = hasOwnCheck
-                ? link.send("RELEASE " + OWN_CHECK).onErrorMap(errors::isMissingSavepoint, this::ended)
+                ? monitored.send("RELEASE " + OWN_CHECK).onErrorMap(errors::isMissingSavepoint, this::ended)
                 : Mono.empty();
         // A failure of that step does not undo the commit.
-        Mono<Void> after = needsDriver ? ofDriver.doOnError(this::evict) : Mono.empty();
+        Mono<Void> after = needsDriver ? driverCall.doOnError(this::evict) : Mono.empty();
         return isStillChecked
                 .then(Mono.defer(() -> {
                     reach(Entry.UNCERTAIN);
                     // A driver skips its own commit unless a transaction is open, so it gets an empty one.
                     return calls.commit(needsDriver);
                 }))
-                .onErrorMap(this::ofCommit)
+                .onErrorMap(this::translateCommitError)
                 .then(after.onErrorComplete())
-                .doOnSuccess(committed -> forget());
+                .doOnSuccess(committed -> resetState());
     }
 
     private void evict(Throwable error) {
         LOG.warn("The driver has failed after a confirmed commit, so its connection is closed", error);
-        link.markUnusable();
+        monitored.markUnusable();
     }
 
-    /** A driver skips its own rollback if the last reply has reported no transaction, so the procedure rolls back. */
+    /**
+     * Rolls back with {@code fencing_guard_leave}, because a driver skips its own rollback if the last reply reported
+     * no transaction.
+     */
     @Override
-    public Mono<Void> rollBack(Mono<Void> ofDriver) {
-        return (needsDriver || entry == Entry.OUTSIDE ? ofDriver : Mono.<Void>empty()).then(Mono.defer(this::leave));
+    public Mono<Void> rollBack(Mono<Void> driverCall) {
+        return (needsDriver || entry == Entry.OUTSIDE ? driverCall : Mono.<Void>empty()).then(Mono.defer(this::leave));
     }
 
     private Mono<Void> leave() {
-        return (entry == Entry.OUTSIDE ? Mono.empty() : link.send("CALL fencing_guard_leave()"))
-                .doOnSuccess(left -> forget())
+        return (entry == Entry.OUTSIDE ? Mono.empty() : monitored.send("CALL fencing_guard_leave()"))
+                .doOnSuccess(open -> resetState())
                 .then();
     }
 
-    private void forget() {
+    private void resetState() {
         entry = Entry.OUTSIDE;
         begin = Begin.IMPLICIT;
         mode = Mode.MANUAL;
         needsDriver = false;
-        hasPassedRow = false;
+        hasWrittenFenceRow = false;
         hasOwnCheck = false;
     }
 
-    private Throwable ofCheck(Throwable error) {
-        return entry == Entry.CALLED ? calls.ofCheckAfterStatement(error) : calls.ofCheck(error);
+    private Throwable translateCheckError(Throwable error) {
+        return entry == Entry.CALLED ? calls.translateAfterProcedure(error) : calls.translateCheckError(error);
     }
 
-    /** A lost reply and a conflict of the commit itself stay the driver's errors, as on the bare connection. */
-    private Throwable ofCommit(Throwable error) {
-        return errors.endsConnection(error) || errors.isDeadlock(error) ? error : ofCheck(error);
+    /**
+     * Translates the error of a commit. A lost reply and a conflict of the commit itself stay the driver's errors, as
+     * on the plain connection.
+     */
+    private Throwable translateCommitError(Throwable error) {
+        return errors.endsConnection(error) || errors.isDeadlock(error) ? error : translateCheckError(error);
     }
 
     private FencingGuardException ended(Throwable cause) {
-        return new FencingGuardException(
-                Kind.PERMANENT,
-                what + ": the fenced transaction ended before its commit, by DDL, a commit or an ignored deadlock, or"
-                        + " its first check was inside NESTED; its uncommitted writes were rolled back; run DDL"
-                        + " outside the transaction, roll back after a deadlock, and check before NESTED begins",
-                cause);
+        String message = "the fenced transaction ended before its commit, by DDL, a commit or an ignored deadlock, or"
+                + " its first check was inside NESTED; its uncommitted writes were rolled back; run DDL"
+                + " outside the transaction, roll back after a deadlock, and check before NESTED begins";
+        return MySqlErrors.permanent(description, message, cause);
     }
 }

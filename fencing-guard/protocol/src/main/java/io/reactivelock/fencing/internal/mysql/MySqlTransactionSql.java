@@ -5,7 +5,8 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The statements of a transaction without a fence, which need no schema. Send them one at a time.
+ * The plain SQL with which {@link MySqlDialect} begins and ends a transaction without the guard's procedures, and the
+ * statements that limit lock waits. Send them one at a time.
  *
  * <p>MySQL ends a transaction silently at DDL and after a deadlock. Auto-commit is therefore off, so that the following
  * statements are not committed, and a savepoint proves at the end that the transaction is still the same. (E5)
@@ -14,10 +15,10 @@ final class MySqlTransactionSql {
     /** Fails if the transaction has ended. Send it before {@link #COMMIT}. */
     static final String STILL_OPEN = "RELEASE SAVEPOINT fencing_guard";
 
-    /** Overrides the session's {@code completion_type}. */
+    /** Commits, regardless of the session's {@code completion_type}. */
     static final String COMMIT = "COMMIT AND NO CHAIN NO RELEASE";
 
-    /** Also serves a transaction of {@link MySqlFenceSql#begin}. */
+    /** Rolls back any transaction of the guard, regardless of the session's {@code completion_type}. */
     static final String ROLLBACK = "ROLLBACK AND NO CHAIN NO RELEASE";
 
     /**
@@ -30,7 +31,7 @@ final class MySqlTransactionSql {
             + " CAST(COALESCE(@fencing_guard_wait, @@session.innodb_lock_wait_timeout) AS UNSIGNED),"
             + " @fencing_guard_idle = NULL, @fencing_guard_wait = NULL, @fencing_guard_check = NULL";
 
-    /** Calls can overlap in a caller's transaction. Only the first saves the session's value. */
+    /** The session's original lock timeout. Calls can overlap in a caller's transaction, so only the first saves it. */
     private static final String SAVED =
             "CAST(COALESCE(@fencing_guard_tool_wait, @@session.innodb_lock_wait_timeout) AS UNSIGNED)";
 
@@ -47,8 +48,8 @@ final class MySqlTransactionSql {
     }
 
     /**
-     * Returns the statements that begin a transaction, with the lock timeout and the idle timeout of the options, unless
-     * the session has shorter ones. The first statement fails inside a foreign transaction.
+     * Returns the statements that begin a transaction, with the lock timeout and the idle timeout of the options,
+     * unless the session has shorter ones. The first statement fails inside a foreign transaction.
      *
      * @param level the clause of the isolation level with a leading space, or nothing for the session's default
      */

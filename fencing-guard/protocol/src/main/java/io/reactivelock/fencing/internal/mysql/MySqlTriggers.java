@@ -4,9 +4,7 @@ import static io.reactivelock.fencing.internal.mysql.MySqlTable.quoted;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.stream.Collectors.joining;
 
-import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.internal.session.Sql;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,15 +15,17 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The triggers of an enforced table. A write passes if its transaction has entered the resource of the row, or if the
- * fence of that resource carries the id in the session variable {@code @fencing_guard_check}, which is new in each
- * transaction. (E17)
+ * Builds the SQL for the triggers that reject unfenced writes to an enforced table. {@link MySqlDdlRunner} sends it.
+ * Immutable.
+ *
+ * <p>A write passes if the entry check has listed the row's resource in {@code @fencing_guard_marks}, or if that
+ * resource's fence has the transaction's ID from {@code @fencing_guard_check}. (E17)
  *
  * <p>MySQL cannot replace a trigger. A name therefore contains a hash of the definition, and new triggers are created
- * before old ones are dropped. A replacement with the same definition has a random suffix. Immutable.
+ * before old ones are dropped. A replacement with the same definition has a random suffix.
  *
- * <p>An instance of the release 2026-12-29 restores its triggers at each start, and those know no entries. It keeps a
- * trigger whose name starts with its own, so the successor of such a trigger inherits that name.
+ * <p>Release 2026-12-29 restores its own triggers at each startup, and those ignore the entry check. It keeps any
+ * trigger whose name starts with the one it would use, so the replacement of such a trigger inherits that name.
  */
 final class MySqlTriggers {
     /** Replies with the database of the fences. */
@@ -41,10 +41,13 @@ final class MySqlTriggers {
     private static final String FORMER_REJECTION =
             "the table is enforced, and this transaction did not pass the guard for the row";
 
-    /** MySQL raises another error for a longer message. A backslash or a wider character depends on the session. */
+    /**
+     * Matches a message that SIGNAL accepts. MySQL raises another error for a longer message. A backslash or a wider
+     * character depends on the session.
+     */
     private static final Pattern FITS_A_SIGNAL = Pattern.compile("[ -~&&[^\\\\]]{1,128}");
 
-    /** Replies with the tables whose triggers know no entries, as far as the user may see them in this database. */
+    /** Lists the tables with the triggers of release 2026-12-29, as far as the user may see them in this database. */
     static final String RELEASED =
             "SELECT DISTINCT CONVERT(EVENT_OBJECT_TABLE USING utf8mb4) FROM information_schema.TRIGGERS"
                     + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'"
@@ -73,7 +76,7 @@ final class MySqlTriggers {
 
     /** @param formerName the name that the release 2026-12-29 gives to its trigger for the same event and expression */
     private record Trigger(String name, String formerName, String definition) {
-        /** Stands for today's definition after an inherited name, so a changed definition needs another one. */
+        /** The suffix of an inherited name. It stands for the current definition, and must change with it. */
         private static final String VERSION = "_2";
 
         boolean hasName(String existing) {
@@ -84,7 +87,7 @@ final class MySqlTriggers {
             return existing.stream().anyMatch(this::hasName);
         }
 
-        String nameBeside(List<String> existing) {
+        String nameGiven(List<String> existing) {
             return existing.stream().anyMatch(each -> each.startsWith(formerName)) ? formerName + VERSION : name;
         }
     }
@@ -93,8 +96,8 @@ final class MySqlTriggers {
      * @param database the reply of {@link #DATABASE}
      * @param columns the reply of {@link MySqlTable#columns}
      */
-    MySqlTriggers(String what, MySqlTable table, String expression, String database, List<String> columns) {
-        table.requireInnoDb(what, columns);
+    MySqlTriggers(String description, MySqlTable table, String expression, String database, List<String> columns) {
+        table.requireInnoDb(description, columns);
         this.table = table;
         String fences = table.database().isEmpty() ? "fencing_guard" : quoted(database) + ".fencing_guard";
         List<String> used =
@@ -137,28 +140,26 @@ final class MySqlTriggers {
     }
 
     /** Returns the call that replies with the name of each of the guard's triggers on a table. */
-    static FenceCall existing(String what, MySqlTable table) {
-        return new FenceCall(
-                what,
+    static Sql existing(MySqlTable table) {
+        return new Sql(
                 "SELECT CONVERT(TRIGGER_NAME USING utf8mb4) FROM information_schema.TRIGGERS WHERE "
                         + MySqlTable.isNamed("EVENT_OBJECT_SCHEMA", "EVENT_OBJECT_TABLE") + " AND TRIGGER_NAME LIKE '"
                         + PREFIX + "%'",
-                0,
-                List.of(table.database(), table.name()));
+                List.of(table.database(), table.name()),
+                false);
     }
 
     /** Returns the call that replies with the triggers of other users, in the session's database. */
-    static FenceCall ofOthers(String what) {
-        return new FenceCall(what, OF_OTHERS, 0, List.of("", ""));
+    static Sql ofOthers() {
+        return new Sql(OF_OTHERS, List.of("", ""), false);
     }
 
     /** Returns the call that replies with the triggers of other users on a table. */
-    static FenceCall ofOthers(String what, MySqlTable table) {
-        return new FenceCall(
-                what,
+    static Sql ofOthers(MySqlTable table) {
+        return new Sql(
                 OF_OTHERS + " AND EVENT_OBJECT_TABLE = ?",
-                0,
-                List.of(table.database(), table.database(), table.name()));
+                List.of(table.database(), table.database(), table.name()),
+                false);
     }
 
     /** Returns an UPDATE that changes no value, and fires the table's trigger for up to that number of rows. */
@@ -167,18 +168,18 @@ final class MySqlTriggers {
     }
 
     /**
-     * Returns a statement that always fails: for a missing right, or else for an unknown column. A user without the
-     * right sees no triggers, and would take an enforced table for lifted.
+     * Returns a statement that always fails: for a missing privilege, or else for an unknown column. A user without the
+     * privilege sees no triggers, and would take an enforced table for lifted.
      */
-    static String probeRight(MySqlTable table) {
-        return "CREATE TRIGGER " + table.beside("fencing_guard_probe") + " BEFORE INSERT ON " + table.sql()
+    static String probePrivilege(MySqlTable table) {
+        return "CREATE TRIGGER " + table.inSameDatabase("fencing_guard_probe") + " BEFORE INSERT ON " + table.sql()
                 + " FOR EACH ROW SET NEW.fencing_guard_no_such_column = 1";
     }
 
     /** Returns the statements that drop the existing triggers. */
     static List<String> drop(MySqlTable table, List<String> existing) {
         return existing.stream()
-                .map(name -> "DROP TRIGGER " + table.beside(name))
+                .map(name -> "DROP TRIGGER " + table.inSameDatabase(name))
                 .toList();
     }
 
@@ -186,7 +187,7 @@ final class MySqlTriggers {
     List<String> install(List<String> existing) {
         Stream<String> creations = wanted.stream()
                 .filter(trigger -> !trigger.isAmong(existing))
-                .map(trigger -> create(trigger.nameBeside(existing), trigger));
+                .map(trigger -> create(trigger.nameGiven(existing), trigger));
         List<String> outdated = existing.stream()
                 .filter(name -> wanted.stream().noneMatch(trigger -> trigger.hasName(name)))
                 .toList();
@@ -201,7 +202,7 @@ final class MySqlTriggers {
         Stream<String> creations = wanted.stream().map(trigger -> {
             String name;
             do {
-                name = (trigger.nameBeside(existing) + UUID.randomUUID()).substring(0, LONGEST_NAME);
+                name = (trigger.nameGiven(existing) + UUID.randomUUID()).substring(0, LONGEST_NAME);
             } while (existing.contains(name));
             return create(name, trigger);
         });
@@ -209,21 +210,22 @@ final class MySqlTriggers {
     }
 
     private String create(String name, Trigger trigger) {
-        return "CREATE TRIGGER " + table.beside(name) + trigger.definition();
+        return "CREATE TRIGGER " + table.inSameDatabase(name) + trigger.definition();
     }
 
     /** Throws unless the table has the wanted triggers. */
-    void verify(String what, List<String> existing) {
+    void verify(String description, List<String> existing) {
         if (!wanted.stream().allMatch(trigger -> trigger.isAmong(existing))) {
-            throw new FencingGuardException(
-                    Kind.PERMANENT,
-                    what + ": another session has dropped the triggers, or a renamed table still has their names;"
-                            + " enforce or lift that table first",
-                    null);
+            String message = "another session has dropped the triggers, or a renamed table still has their names;"
+                    + " enforce or lift that table first";
+            throw MySqlErrors.permanent(description, message, null);
         }
     }
 
-    /** A derived table gives the row's values their column names, so the expression stays unchanged. */
+    /**
+     * Returns the trigger code that checks the OLD or NEW row. A derived table gives the row's values their column
+     * names, so the expression stays unchanged.
+     */
     private String check(String expression, String row, List<String> columns, String test, String message) {
         return "IF @fencing_guard_check IS NOT NULL THEN SELECT " + asText(expression)
                 + " INTO fencing_guard_resource FROM (SELECT 1 AS fencing_guard_row"
@@ -236,8 +238,8 @@ final class MySqlTriggers {
     }
 
     /**
-     * Names the lock by its expression. The name itself is made of the row's values, and a trigger has the rights of
-     * its definer, so it cannot tell whether the writer may read them.
+     * Returns the trigger's error message. It shows the expression instead of the lock name, which contains row values
+     * that the writer may not be allowed to read.
      */
     private static String rejection(String expression) {
         String start = REJECTION + MySqlErrors.WRITE_UNDER_THE_LOCK;
@@ -249,7 +251,7 @@ final class MySqlTriggers {
         return "CONVERT((" + expression + "\n) USING utf8mb4)";
     }
 
-    /** The trigger names only these columns, so that the others can be dropped. */
+    /** Tells whether the expression uses a column. The trigger names only those, so that the others can be dropped. */
     private static boolean mentions(String expression, String column) {
         return Pattern.compile(
                         "(?<!\\w)" + Pattern.quote(column.replace("`", "``")) + "(?!\\w)",

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A user's INSERT, REPLACE, UPDATE or DELETE.
+ * A parsed INSERT, REPLACE, UPDATE or DELETE from the guard's {@code update}. {@link MySqlUpdateRunner} uses it to add
+ * the token check to the WHERE clause, so that the write needs only one round trip.
  *
  * <p>The meaning of backslashes, comments and named parameters depends on the server, its {@code sql_mode} and the
  * driver. This class does not guess. It only adds a condition to a <em>plain</em> statement: an UPDATE or DELETE of one
@@ -24,7 +25,7 @@ final class MySqlWrite {
             Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
     /** A named parameter, a number that runs into a word ({@code 1.5WHERE}), an open qualifier, or not ASCII. */
-    private static final Pattern DOUBTFUL = Pattern.compile("\\?.+|[0-9.]++.+|.*\\.|.*\\P{ASCII}.*", Pattern.DOTALL);
+    private static final Pattern AMBIGUOUS = Pattern.compile("\\?.+|[0-9.]++.+|.*\\.|.*\\P{ASCII}.*", Pattern.DOTALL);
 
     private static final Set<String> AFTER_CONDITION = Set.of("ORDER", "LIMIT");
     private static final Set<String> AFTER_TABLE = Set.of("SET", "WHERE", "ORDER", "LIMIT");
@@ -35,7 +36,7 @@ final class MySqlWrite {
     private static final Set<String> QUERY =
             Set.of("SELECT", "WITH", "VALUES", "TABLE", "UNION", "INTERSECT", "EXCEPT", "FOR", "LOCK");
 
-    /** Short, because drivers and servers read it for each write. The subquery's columns hide those of the user. */
+    /** The token check. It is compact, because it is parsed for each write. Its columns shadow those of the user. */
     private static final String IS_CURRENT =
             "(SELECT token=? AND holder=UNHEX(?) FROM fencing_guard WHERE resource=UNHEX(?) FOR UPDATE NOWAIT)";
 
@@ -48,7 +49,7 @@ final class MySqlWrite {
     private final boolean isPlain;
     private final @Nullable String fenced;
 
-    /** A word, quoted text or sign. The text is upper case. */
+    /** A word, quoted string or symbol in upper case, with its position and its depth in parentheses. */
     private record Token(String text, int start, int end, int depth) {}
 
     private MySqlWrite(String sql, List<Token> tokens) {
@@ -80,12 +81,12 @@ final class MySqlWrite {
     }
 
     /**
-     * Tells whether a text without tokens continues with a statement that is no write, such as COMMIT. Some drivers
-     * send several statements at once.
+     * Tells whether an SQL string without tokens continues with a statement that is no write, such as COMMIT. Some
+     * drivers send several statements at once.
      */
     private static boolean mayEndTransaction(String sql) {
         return sql.indexOf(';') >= 0
-                && MySqlStatements.readings(sql).stream()
+                && MySqlStatementParser.readings(sql).stream()
                         .flatMap(code -> Stream.of(code.split(";", -1)).skip(1))
                         .anyMatch(
                                 next -> !next.isBlank() && !START.matcher(next).lookingAt());
@@ -111,16 +112,15 @@ final class MySqlWrite {
 
     /** Returns the plain statement with the check of {@link MySqlFenceSql#update}. */
     String fenced() {
-        if (fenced == null) {
-            throw notPlain();
-        }
-        return fenced;
+        return Objects.requireNonNull(fenced, "the statement is not plain");
     }
 
     /** Returns the plain statement with one more condition, which comes after the user's own. */
     String where(String condition) {
         if (!isPlain) {
-            throw notPlain();
+            throw rejected(
+                    "must be an UPDATE or DELETE of one table, without IGNORE, comments, backslashes or named parameters",
+                    sql);
         }
         int end = tokens.get(tail - 1).end();
         String rest = sql.substring(end, tokens.get(tokens.size() - 1).end());
@@ -158,7 +158,7 @@ final class MySqlWrite {
                 .count();
     }
 
-    /** Returns the tokens without a final semicolon, or none if the text has more than one possible reading. */
+    /** Returns the tokens without a final semicolon, or none if the SQL string has more than one possible reading. */
     private static List<Token> tokens(String sql) {
         List<Token> tokens = new ArrayList<>();
         int depth = 0;
@@ -199,18 +199,12 @@ final class MySqlWrite {
             end++;
         }
         boolean isQualified = sql.startsWith("`", end) || sql.startsWith("`.", start - 1);
-        return !isQualified && DOUBTFUL.matcher(sql).region(start, end).matches() ? -1 : end;
+        return !isQualified && AMBIGUOUS.matcher(sql).region(start, end).matches() ? -1 : end;
     }
 
-    /** Includes the dot, so that {@code t.limit} is no keyword. An at sign can only start a word. */
+    /** Tells whether a character continues a word. The dot does, so that {@code t.limit} is not a keyword. */
     private static boolean isInWord(char c) {
         return Character.isLetterOrDigit(c) || c > 127 || "_$.".indexOf(c) >= 0;
-    }
-
-    private IllegalArgumentException notPlain() {
-        return rejected(
-                "must be an UPDATE or DELETE of one table, without IGNORE, comments, backslashes or named parameters",
-                sql);
     }
 
     private static IllegalArgumentException rejected(String rule, String sql) {

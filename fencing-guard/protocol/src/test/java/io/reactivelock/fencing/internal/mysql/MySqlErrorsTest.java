@@ -27,7 +27,7 @@ class MySqlErrorsTest {
     void classifiesAFailedCommit(int number, Kind kind, boolean endsConnection) { // E9
         Throwable error = new Numbered(number);
 
-        assertThat(((FencingGuardException) errors.own("advance", Stage.COMMIT, error)).kind())
+        assertThat(((FencingGuardException) errors.translateGuardError("advance", Stage.COMMIT, error)).kind())
                 .isEqualTo(kind);
         assertThat(errors.endsConnection(error)).isEqualTo(endsConnection);
     }

@@ -23,7 +23,7 @@ record MySqlToolDialect(CallRunner<Connection> runner) implements ToolDialect {
 
     @Override
     public <T> Mono<T> lockRows(Connection connection, String description, Mono<T> select) {
-        return Mono.defer(() -> MySqlWaits.inTurn(
+        return Mono.defer(() -> MySqlWaits.sequential(
                         runner.join(connection, description), runner.options().lockTimeout(), select))
                 .onErrorMap(e -> isMappingError(e) ? e : runner.explain(description, e));
     }

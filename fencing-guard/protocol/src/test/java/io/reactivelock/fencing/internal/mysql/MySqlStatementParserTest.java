@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class MySqlStatementsTest {
+class MySqlStatementParserTest {
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '~', textBlock = """
             SELECT count(*) FROM item WHERE sku IN (1, 2)        | READ
@@ -42,7 +42,7 @@ class MySqlStatementsTest {
             USE tenant                                           | SCHEMA
             """)
     void findsTheKindOfEachStatement(String sql, String kinds) {
-        assertThat(MySqlStatements.read(UserStatement.NONE, sql).kinds())
+        assertThat(MySqlStatementParser.read(UserStatement.NONE, sql).kinds())
                 .containsExactlyInAnyOrderElementsOf(Stream.of(kinds.split(" ", -1))
                         .map(StatementKind::valueOf)
                         .toList());
@@ -52,14 +52,15 @@ class MySqlStatementsTest {
     void readsAHugeStatement() {
         String huge = "/* a */ ".repeat(200_000) + "SELECT " + "a".repeat(1_000_000);
 
-        assertThat(MySqlStatements.read(UserStatement.NONE, huge).weight()).isEqualTo(StatementKind.READ);
+        assertThat(MySqlStatementParser.read(UserStatement.NONE, huge).weight()).isEqualTo(StatementKind.READ);
     }
 
     @Test
     void qualifiesTheGuardsNamesAndLeavesAUsersLiteral() {
         String sql = "UPDATE item SET note = 'FROM fencing_guard' WHERE (SELECT fencing_guard_x(1) FROM fencing_guard)";
 
-        assertThat(StatementText.qualified(sql, MySqlStatements.readings(sql).get(0), "shop"))
+        assertThat(StatementText.qualified(
+                        sql, MySqlStatementParser.readings(sql).get(0), "shop"))
                 .isEqualTo("UPDATE item SET note = 'FROM fencing_guard'"
                         + " WHERE (SELECT shop.fencing_guard_x(1) FROM shop.fencing_guard)");
     }
@@ -79,6 +80,6 @@ class MySqlStatementsTest {
             INSERT INTO a VALUES ('first; commit')   | false
             """)
     void recognisesTheEndOfATransaction(String sql, boolean ends) {
-        assertThat(MySqlStatements.endsTransaction(sql)).isEqualTo(ends);
+        assertThat(MySqlStatementParser.endsTransaction(sql)).isEqualTo(ends);
     }
 }

@@ -14,22 +14,25 @@ import java.io.EOFException;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
-/** The single-statement writes of the guard for MySQL, and the advance of a row fence. */
-final class MySqlUpdates {
+/**
+ * Runs the guard's {@code update}, a user's single write with the token check in its WHERE clause, and advances row
+ * fences. {@link MySqlFences} calls it, and each call borrows its own connection. Thread-safe.
+ */
+final class MySqlUpdateRunner {
     private final CallRunner<?> runner;
     private final MySqlErrors errors;
     private final TextCache<MySqlWrite> writes = new TextCache<>(MySqlWrite::parse);
-    private final MySqlSettings settings;
+    private final MySqlSettingsCache settings;
 
-    MySqlUpdates(CallRunner<?> runner, MySqlErrors errors, MySqlSettings settings) {
+    MySqlUpdateRunner(CallRunner<?> runner, MySqlErrors errors, MySqlSettingsCache settings) {
         this.runner = runner;
         this.errors = errors;
         this.settings = settings;
     }
 
-    /** Fails without a count, because an empty reply confirms nothing. */
-    static Mono<Long> count(MonitoredSession<?> link, Sql statement) {
-        return link.send(statement)
+    /** Sends a write and emits its update count. A reply without one is an error, because it confirms nothing. */
+    static Mono<Long> count(MonitoredSession<?> session, Sql statement) {
+        return session.send(statement)
                 .flatMap(reply -> reply.count() < 0
                         ? Mono.error(new EOFException("the reply has no row count"))
                         : Mono.just(reply.count()));
@@ -46,22 +49,26 @@ final class MySqlUpdates {
     Update update(String resource, FencingToken token, String sql, Supplier<GuardTransaction.Plan> guarded) {
         MySqlWrite write = parse(sql);
         FenceCall call = write.isPlain() ? MySqlFenceSql.update(resource, token, write) : null;
-        String what = call == null ? MySqlFenceSql.what("update of", resource, token) : call.what();
-        return new Update(what, call == null ? Update.UNCOUNTED : write.parameters(), false, values -> {
+        String description = call == null ? MySqlFenceSql.describe("update of", resource, token) : call.what();
+        return new Update(description, call == null ? Update.UNCOUNTED : write.parameters(), false, values -> {
             Mono<Long> inTransaction = Mono.defer(() -> runner.run(
                     guarded.get(),
                     transaction -> count(transaction.monitored(), new Sql(write.sql(), values.list(), true))
-                            .onErrorMap(e -> errors.ofUser(what, Stage.OPEN, e))));
+                            .onErrorMap(e -> errors.translateUserError(description, Stage.OPEN, e))));
             if (call == null || !values.isRepeatable()) {
                 return inTransaction;
             }
-            return runner.executeUserSql(what, link -> unlessInCluster(link, what, Sql.of(call, values.list())))
+            return runner.executeUserSql(
+                            description, session -> unlessInCluster(session, description, Sql.of(call, values.list())))
                     .onErrorReturn(errors::needsTransaction, 0L)
                     .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
         });
     }
 
-    /** A stale token and a condition without a match both write no row, so a second statement tells them apart. */
+    /**
+     * Returns an update under a row fence. A stale token and a condition without a match both write no row, so a second
+     * statement tells them apart.
+     */
     Update update(MySqlRowFence rows, String sql) {
         MySqlWrite write = parse(sql);
         FenceCall call = rows.update(write);
@@ -71,34 +78,35 @@ final class MySqlUpdates {
                 false,
                 values -> runner.executeUserSql(
                         call.what(),
-                        link -> count(link, Sql.of(call, values.list()))
+                        session -> count(session, Sql.of(call, values.list()))
                                 .flatMap(written -> written > 0
                                         ? Mono.just(written)
-                                        : verify(link, rows, false).thenReturn(0L))));
+                                        : verify(session, rows, false).thenReturn(0L))));
     }
 
     Mono<Void> advance(MySqlRowFence rows) {
         return runner.run(
-                runner.dialect().unfenced(rows.what(), Isolation.READ_COMMITTED),
+                runner.dialect().unfenced(rows.description(), Isolation.READ_COMMITTED),
                 transaction -> transaction
                         .monitored()
                         .send(rows.advance())
-                        .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
+                        .onErrorMap(e -> errors.translateGuardError(rows.description(), Stage.OPEN, e))
                         .then(verify(transaction.monitored(), rows, true)));
     }
 
-    private Mono<Void> verify(MonitoredSession<?> link, MySqlRowFence rows, boolean needsRows) {
-        return link.row(rows.state())
-                .onErrorMap(e -> errors.own(rows.what(), Stage.OPEN, e))
+    private Mono<Void> verify(MonitoredSession<?> session, MySqlRowFence rows, boolean needsRows) {
+        return session.row(rows.state())
+                .onErrorMap(e -> errors.translateGuardError(rows.description(), Stage.OPEN, e))
                 .doOnNext(state -> rows.verify(state.text(), needsRows))
                 .then();
     }
 
     /**
-     * The single statement only locks the fence, which another node would not see. A cluster therefore gets the answer
-     * "no row", which makes the caller use a guarded transaction. (E16)
+     * Sends the rewritten statement, except in a cluster, whose other nodes would not see its lock on the fence. There
+     * it emits 0, which makes the caller use a guarded transaction. (E16)
      */
-    private Mono<Long> unlessInCluster(MonitoredSession<?> link, String what, Sql statement) {
-        return settings.of(link, what).flatMap(known -> known.isInCluster() ? Mono.just(0L) : count(link, statement));
+    private Mono<Long> unlessInCluster(MonitoredSession<?> session, String description, Sql statement) {
+        return settings.of(session, description)
+                .flatMap(known -> known.isInCluster() ? Mono.just(0L) : count(session, statement));
     }
 }

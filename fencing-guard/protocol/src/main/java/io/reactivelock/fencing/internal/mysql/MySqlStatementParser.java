@@ -20,14 +20,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The effects of an application's text on MySQL and MariaDB, as far as that text shows them. A statement that is not
- * known to do less counts as a procedure, because these servers commit at many kinds of statement.
+ * Classifies an application's SQL string for MySQL and MariaDB, so that a fenced connection knows which check it needs.
+ * {@link MySqlDialect} calls it from any thread. An unrecognised statement counts as a procedure, which gets the
+ * strictest check, because many statements commit implicitly.
+ *
+ * <p>Backslashes and executable comments depend on the server's {@code sql_mode} and version. A <em>reading</em> is the
+ * SQL under one such interpretation, with quoted strings and comments blanked out.
  */
-final class MySqlStatements {
+final class MySqlStatementParser {
 
     private static final int FLAGS = Pattern.CASE_INSENSITIVE | Pattern.DOTALL;
 
-    /** The quoted texts and comments of a statement, for each treatment of backslashes and executable comments. */
+    /** Match quoted strings and comments, with one pattern for each reading. */
     private static final List<Pattern> READINGS = Stream.of("", "'", "'\"")
             .flatMap(escaping -> Stream.of("", "(?!M?!)").map(skipped -> reading(escaping, skipped)))
             .toList();
@@ -52,7 +56,7 @@ final class MySqlStatements {
     private static final Pattern SETS_AUTO_COMMIT = Pattern.compile("(?:.*,)?\\s*+" + AUTO_COMMIT, FLAGS);
     private static final Pattern SETS_MODE = Pattern.compile("\\s++(?:transaction\\b|@@(?:transaction|tx)_)", FLAGS);
 
-    /** Its group is a level without a snapshot for the whole transaction. */
+    /** Matches a change of the isolation level. Group 1 is present unless the level is REPEATABLE READ. */
     private static final Pattern SETS_LEVEL =
             Pattern.compile("isolation(?:\\s++level\\s++|\\s*+:?=\\s*+['\"]?)(read|serializable)?", FLAGS);
 
@@ -61,19 +65,19 @@ final class MySqlStatements {
 
     private static final Pattern COMPUTES = Pattern.compile(".*\\(", FLAGS);
 
-    /** A call whose answer is that of the session's previous statement. */
+    /** Matches the functions whose value comes from the session's previous statement. */
     private static final Pattern COUNT = Pattern.compile("(?<![\\w.$])(row_count|found_rows)\\s*+\\(\\s*+\\)", FLAGS);
 
     /** This function writes nothing, so a stale holder may call it. On PostgreSQL, the name could be a user's. */
     private static final Pattern RELEASE_LOCK = Pattern.compile("(?<![\\w$\\P{ASCII}])release_lock\\s*+\\(", FLAGS);
 
-    private MySqlStatements() {}
+    private MySqlStatementParser() {}
 
-    /** A text whose statements depend on the server's mode or version counts as one procedure. */
+    /** Adds an SQL string to the earlier ones of its batch. If its readings disagree, it counts as one procedure. */
     static UserStatement read(UserStatement earlier, String sql) {
         List<String> readings = readings(sql);
         List<List<StatementKind>> kinds =
-                readings.stream().map(MySqlStatements::kindsOf).distinct().toList();
+                readings.stream().map(MySqlStatementParser::kindsOf).distinct().toList();
         boolean isCheckable =
                 kinds.stream().flatMap(List::stream).noneMatch(kind -> kind == UNCHECKABLE || isSwitch(kind));
         UserStatement all =
@@ -89,7 +93,7 @@ final class MySqlStatements {
         return kind == StatementKind.AUTO_COMMIT_ON || kind == StatementKind.AUTO_COMMIT_OFF;
     }
 
-    /** Returns the code of each reading. One with a stray quote or backslash counts only if all readings have one. */
+    /** Returns all readings. Those with a stray quote or backslash are dropped, unless no other remains. */
     static List<String> readings(String sql) {
         boolean isUnambiguous = sql.indexOf('\\') < 0 && sql.indexOf('!') < 0;
         List<String> all = READINGS.stream()
@@ -117,7 +121,9 @@ final class MySqlStatements {
                 quoted + "|/\\*" + skipped + ".*?(?:\\*/|\\z)|(?:#|--(?![^\\x00- ]))[^\\n]*+", Pattern.DOTALL);
     }
 
-    /** The statements before an END are the body of a routine or a block. */
+    /**
+     * Classifies each statement of a reading. With an END, they form a routine or block, and count as one procedure.
+     */
     private static List<StatementKind> kindsOf(String code) {
         List<String> statements =
                 StatementText.statements(EXECUTABLE_MARK.matcher(code).replaceAll(" "));
@@ -179,7 +185,7 @@ final class MySqlStatements {
     }
 
     /**
-     * Returns the reason for which a text cannot be fenced, with the remedy, or null if it can be.
+     * Returns the reason for which an SQL string cannot be fenced, with the fix, or null if it can be.
      *
      * @param isAutoCommitStatement whether the session is in auto-commit
      * @param hasLostCounts whether a step of the guard has followed the previous statement
@@ -201,7 +207,7 @@ final class MySqlStatements {
                 : null;
     }
 
-    /** Replaces each ROW_COUNT() with its answer, under the same label. Returns null if a FOUND_ROWS() remains. */
+    /** Replaces each ROW_COUNT() with its value, under the same label. Returns null if a FOUND_ROWS() remains. */
     static @Nullable String withRowCount(String sql, long rows) {
         StringBuilder answered = new StringBuilder();
         int copied = 0;
@@ -214,7 +220,7 @@ final class MySqlStatements {
         return answered.append(sql, copied, sql.length()).toString();
     }
 
-    /** The server also commits before DDL and before a new begin. */
+    /** Tells whether a statement ends the transaction, including the implicit commit before DDL and BEGIN. */
     static boolean endsTransaction(String sql) {
         return StatementText.endsTransaction(sql)
                 || switch (StatementText.verb(sql)) {

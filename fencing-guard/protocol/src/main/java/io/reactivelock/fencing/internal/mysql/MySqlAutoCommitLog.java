@@ -5,10 +5,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import reactor.util.Loggers;
 
 /**
- * The warnings about statements that cannot behave as on the bare driver. A guard names each reason once, and each call
- * whose writes may have suffered. Thread-safe.
+ * Logs warnings when a procedure or script on a fenced connection may behave differently than in the plain driver's
+ * auto-commit mode. Each general cause is logged once per guard, and each affected call every time. Thread-safe.
  */
-final class MySqlWarnings {
+final class MySqlAutoCommitLog {
     private final Set<String> reasons = ConcurrentHashMap.newKeySet();
 
     /** Warns that statements in auto-commit run inside a transaction of the guard. */
@@ -21,21 +21,23 @@ final class MySqlWarnings {
         }
     }
 
-    /** Warns that such a statement has rolled back, or has left statements of which the guard knows too little. */
-    void mayDiffer(String what) {
-        warn(what + ": a procedure or script has ended the guard's transaction in a way that can store other rows than"
+    /** Warns that a procedure or script has rolled back without a BEGIN, or has continued after its COMMIT. */
+    void mayDiffer(String description) {
+        warn(description
+                + ": a procedure or script has ended the guard's transaction in a way that can store other rows than"
                 + " auto-commit. It has rolled back without a BEGIN, or has gone on after its COMMIT. Check its writes,"
                 + " and let it begin with START TRANSACTION and end with its COMMIT");
     }
 
-    /** Warns that the guard has kept a transaction open which the bare session may not have. */
-    void keptOpen(String what) {
-        warn(what + ": a procedure or script has ended the transaction that your code began, and has then gone on. The"
+    /** Warns that the guard has kept a transaction open which the plain session may not have. */
+    void keptOpen(String description) {
+        warn(description
+                + ": a procedure or script has ended the transaction that your code began, and has then gone on. The"
                 + " guard cannot tell whether it has left a transaction of its own, so the later statements wait for"
                 + " your commit. Commit after such a call, or let it end with its COMMIT");
     }
 
     private static void warn(String message) {
-        Loggers.getLogger(MySqlWarnings.class).warn(message);
+        Loggers.getLogger(MySqlAutoCommitLog.class).warn(message);
     }
 }

@@ -1,0 +1,51 @@
+package io.reactivelock.fencing.internal.mysql;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.reactivelock.fencing.GuardObservation;
+import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.session.Reply;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The helpers and caches that all connections of one guard share. {@link MySqlFences} creates it, and passes it to each
+ * {@link MySqlTransactionFence}. Thread-safe.
+ */
+record MySqlGuardState(
+        MySqlErrors errors,
+        MySqlFenceSql sql,
+        MySqlShortcuts shortcuts,
+        MySqlSchemaFallback fallback,
+        MySqlSettingsCache settings,
+        MySqlReleasedTriggers releasedTriggers,
+        MySqlAutoCommitLog warnings,
+        GuardObservation observation) {
+    private static final Pattern ENDED = Pattern.compile("(\\p{XDigit}++):(\\d++)");
+
+    MySqlGuardState(CallRunner<?> runner, MySqlErrors errors) {
+        this(
+                errors,
+                new MySqlFenceSql(runner.options()),
+                new MySqlShortcuts(errors),
+                new MySqlSchemaFallback(errors),
+                new MySqlSettingsCache(errors),
+                new MySqlReleasedTriggers(runner),
+                new MySqlAutoCommitLog(),
+                GuardObservation.of(runner.options()));
+    }
+
+    /** Reports the terminated sessions that a procedure lists in its second column, as "resource:session". */
+    void reportTerminated(Reply reply) {
+        for (List<@Nullable Object> row : reply.rows()) {
+            Matcher ended = ENDED.matcher(row.size() > 1 ? String.valueOf(row.get(1)) : "");
+            while (ended.find()) {
+                String resource = new String(HexFormat.of().parseHex(ended.group(1)), UTF_8);
+                observation.sessionEnded(resource, Long.parseLong(ended.group(2)));
+            }
+        }
+    }
+}
