@@ -8,6 +8,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.testservers.MySqlFlavour;
 import java.time.Duration;
 import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -20,19 +21,25 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
     /** The first arguments of a procedure, for the previous holder. */
     private final String previousLease = "'" + resource + "', 33, X'01'";
 
+    private final Sinks.Empty<Void> resume = Sinks.empty();
+
     protected MySqlLockAndWriteContract(GuardPair<MySqlGuardDatabase> pair) {
         super(pair);
+    }
+
+    @AfterEach
+    void resumeTheWorkOfAFailedTest() {
+        resume.tryEmitEmpty();
     }
 
     @Test
     void commitsTheAdvanceWithTheWork() { // E2
         assumeCombinedCall();
         advancePreviousHolder();
-        Sinks.Empty<Void> end = Sinks.empty();
-        Mono<String> write = open(work -> guard.lockAndWrite(locks, request, work), end);
+        Mono<String> write = open(work -> guard.lockAndWrite(locks, request, work), resume);
 
         assertThat(database.highest(resource)).isEqualTo(33);
-        end.tryEmitEmpty();
+        resume.tryEmitEmpty();
 
         assertThat(await(write)).isEqualTo("done");
         assertThat(database.highest(resource)).isEqualTo(34);
@@ -97,12 +104,11 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
         assumeCombinedCall();
         await(guard.lockAndWrite(locks, isNewName ? LockRequest.of(Database.resource()) : request, this::addOne));
         LockClient stopped = withoutExpiry(backend);
-        Sinks.Empty<Void> end = Sinks.empty();
         Mono<String> paused =
-                open(work -> guard.lockAndWrite(stopped, request.leaseTime(Duration.ofSeconds(3)), work), end);
+                open(work -> guard.lockAndWrite(stopped, request.leaseTime(Duration.ofSeconds(3)), work), resume);
 
         database.execute("CALL " + advance + "('" + resource + "', 1000, X'02', 20, 0)");
-        end.tryEmitEmpty();
+        resume.tryEmitEmpty();
 
         failure(paused);
         await(stopped.close());
@@ -117,7 +123,6 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
         advancePreviousHolder();
         GuardSession previous = connect(guard);
         String ballast = "INSERT INTO log (seq) VALUES (0)" + ", (0)".repeat(50);
-        Sinks.Empty<Void> resume = Sinks.empty();
         Mono<String> write = open(
                 work -> guard.lockAndWrite(
                         locks,
@@ -144,13 +149,12 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
         MySqlGuardDatabase own = another();
         own.execute("CALL fencing_guard_raise_2(100)");
         GuardSubject subject = opened(own, Map.of());
-        Sinks.Empty<Void> end = Sinks.empty();
-        Mono<String> write = open(work -> subject.lockAndWrite(locks, request, work), end);
+        Mono<String> write = open(work -> subject.lockAndWrite(locks, request, work), resume);
 
         assertThat(own.highest(resource)).isGreaterThan(100);
         await(subject.with(SHORT_WAIT).lockAndWrite(locks, LockRequest.of(resource + "a"), this::insert));
         own.execute("SELECT token FROM fencing_guard WHERE resource = '' FOR UPDATE NOWAIT");
-        end.tryEmitEmpty();
+        resume.tryEmitEmpty();
 
         assertThat(await(write)).isEqualTo("done");
     }
