@@ -8,10 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.quarkus.test.common.http.TestHTTPResource;
 import io.quarkus.test.junit.QuarkusTest;
+import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.redis.RedisLockBackend;
 import io.smallrye.mutiny.Uni;
 import io.vertx.mutiny.sqlclient.Pool;
 import io.vertx.mutiny.sqlclient.Tuple;
@@ -29,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.eclipse.microprofile.config.inject.ConfigProperty;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,6 +61,12 @@ class PurchaseTest {
 
     @Inject
     SlowResource slow;
+
+    @Inject
+    JobTransactions transactions;
+
+    @ConfigProperty(name = "shop.redis")
+    String redis;
 
     @Test
     void sellsExactlyTheStock() throws Exception {
@@ -117,6 +126,24 @@ class PurchaseTest {
                 locks.acquire(SlowResource.REQUEST.waitTime(PATIENCE)).await().atMost(PATIENCE);
         assertNotNull(next);
         next.release().await().atMost(PATIENCE);
+    }
+
+    /** Like the work of a LockedJob, this work starts on a thread of the lock store. */
+    @Test
+    void jobWritesThroughPanache() {
+        stock("job");
+        LockClient jobs = LockClient.create(RedisLockBackend.create(redis));
+        try {
+            jobs.withLock(
+                            LockRequest.of("item:job").waitTime(PATIENCE),
+                            lease -> transactions.write(
+                                    lease, () -> Item.<Item>findById("job").map(Item::sell)))
+                    .block(PATIENCE);
+        } finally {
+            jobs.close().block(PATIENCE);
+        }
+
+        assertEquals(UNITS - 1, units("job"));
     }
 
     @Test
