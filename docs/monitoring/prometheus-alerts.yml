@@ -12,9 +12,10 @@ groups:
           description: No lock can be taken, and held locks expire. The application's log has the cause.
 
       # Half of the default wait time of 10 s: callers are about to time out.
+      # Micrometer reports a maximum for up to 3 minutes, so "for" must be longer to ignore a single slow acquire.
       - alert: ReactiveLockWaitTooLong
         expr: max by (job, lock) (reactive_lock_acquire_seconds_max{outcome=~"acquired|timeout"}) > 5
-        for: 2m
+        for: 5m
         labels:
           severity: warning
         annotations:

@@ -2,8 +2,11 @@ package io.reactivelock.micrometer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.micrometer.core.instrument.MockClock;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
@@ -21,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -170,6 +174,29 @@ class MonitoringTest {
         assertThat(alertExpressions()).hasSize(4);
         assertThat(Files.readString(ALERTS))
                 .contains("ReactiveLockWaitTooLong", "ReactiveLockLeaseLost", "FencingGuardStaleWrite");
+    }
+
+    @Test
+    @DisplayName("do not warn of a single long wait")
+    void ignoreASingleLongWait() throws IOException {
+        long pendingMinutes = Pattern.compile("(?s)ReactiveLockWaitTooLong.*?for: (\\d+)m")
+                .matcher(Files.readString(ALERTS))
+                .results()
+                .mapToLong(match -> Long.parseLong(match.group(1)))
+                .findFirst()
+                .orElseThrow();
+        MockClock clock = new MockClock();
+        PrometheusMeterRegistry registry =
+                new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, new PrometheusRegistry(), clock);
+        EveryEvent.trigger(registry);
+        Timer waits =
+                registry.get("reactive.lock.acquire").tag("outcome", "acquired").timer();
+
+        waits.record(Duration.ofSeconds(6));
+        assertThat(waits.max(TimeUnit.SECONDS)).isGreaterThan(5);
+        clock.add(Duration.ofMinutes(pendingMinutes));
+
+        assertThat(waits.max(TimeUnit.SECONDS)).isZero();
     }
 
     @Test
