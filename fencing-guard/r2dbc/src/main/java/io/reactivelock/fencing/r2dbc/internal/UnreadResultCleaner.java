@@ -3,7 +3,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 import java.lang.ref.PhantomReference;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
@@ -13,28 +13,20 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 final class UnreadResultCleaner {
     private static final ReferenceQueue<Object> COLLECTED = new ReferenceQueue<>();
-    private static final Set<ResultReference> UNREAD = ConcurrentHashMap.newKeySet();
+    private static final Map<Reference<?>, BufferedResult> UNREAD = new ConcurrentHashMap<>();
 
     private UnreadResultCleaner() {}
-
-    private static final class ResultReference extends PhantomReference<Object> {
-        private final BufferedResult result;
-
-        ResultReference(Object owner, BufferedResult result) {
-            super(owner, COLLECTED);
-            this.result = result;
-        }
-    }
 
     /** Discards a result once its owner has been garbage-collected. Returns the action that stops the tracking. */
     static Runnable track(Object owner, BufferedResult result) {
         for (Reference<?> collected = COLLECTED.poll(); collected != null; collected = COLLECTED.poll()) {
-            if (collected instanceof ResultReference dropped && UNREAD.remove(dropped)) {
-                dropped.result.discard();
+            BufferedResult dropped = UNREAD.remove(collected);
+            if (dropped != null) {
+                dropped.discard();
             }
         }
-        ResultReference unread = new ResultReference(owner, result);
-        UNREAD.add(unread);
+        Reference<?> unread = new PhantomReference<>(owner, COLLECTED);
+        UNREAD.put(unread, result);
         return () -> UNREAD.remove(unread);
     }
 }

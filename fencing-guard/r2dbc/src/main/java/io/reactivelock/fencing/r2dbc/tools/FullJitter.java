@@ -2,8 +2,6 @@ package io.reactivelock.fencing.r2dbc.tools;
 
 import java.time.Duration;
 import java.util.concurrent.ThreadLocalRandom;
-import org.reactivestreams.Publisher;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
@@ -19,15 +17,10 @@ import reactor.util.retry.Retry;
  */
 record FullJitter(int attempts, Duration shortest, Duration longest) {
     Retry retry() {
-        return new Retry() {
-            @Override
-            public Publisher<?> generateCompanion(Flux<RetrySignal> failures) {
-                return failures.concatMap(failure -> shouldRetry(failure)
-                                ? Mono.delay(delay(failure.totalRetries()))
-                                : Mono.<Long>error(failure.failure()))
-                        .onErrorStop(); // G11: if onErrorContinue skipped a failure, the write would never terminate
-            }
-        };
+        return Retry.from(failures -> failures.concatMap(failure -> shouldRetry(failure)
+                        ? Mono.delay(delay(failure.totalRetries()))
+                        : Mono.<Long>error(failure.failure()))
+                .onErrorStop()); // G11: if onErrorContinue skipped a failure, the write would never terminate
     }
 
     private boolean shouldRetry(Retry.RetrySignal failure) {
