@@ -5,55 +5,65 @@ import io.reactivelock.blocking.internal.ThreadLeases;
 import java.util.List;
 
 /**
- * The leases under which an application uses one connection. A thread that gets the connection from a holder has that
- * holder's leases on it. The connection's turn guards this object.
+ * Finds the leases that apply to a call on one {@link FencedConnection}. Normally these are the calling thread's. If a
+ * lock holder passes the connection to a thread without leases, that thread inherits the holder's, so that its writes
+ * are fenced too. The connection's lock guards this object.
  */
 final class ConnectionLeases {
 
+    /** The pool, by which {@link ThreadLeases} selects the leases that are fenced in this database. */
     private final Object fence;
 
-    private volatile List<BoundLease> last;
+    private volatile List<BoundLease> lastLeases;
     private Thread lastHolder = Thread.currentThread();
-    private volatile boolean isDismissed;
+    private volatile boolean isDisabled;
 
     ConnectionLeases(Object fence) {
         this.fence = fence;
-        this.last = ofThread();
+        this.lastLeases = ofThread();
     }
 
     /** Returns the leases that the current thread holds itself. */
     List<BoundLease> ofThread() {
-        return isDismissed ? List.of() : ThreadLeases.fencedBy(fence);
+        return isDisabled ? List.of() : ThreadLeases.fencedBy(fence);
     }
 
-    /** Leaves the leases to a fence above this connection. */
-    void dismiss() {
-        isDismissed = true;
+    /** Reports no leases from now on, because an outer {@link FencedConnection} checks them. */
+    void disable() {
+        isDisabled = true;
     }
 
+    /** Returns the calling thread's leases, or else those of the last holder if that was another thread. */
     List<BoundLease> current() {
         List<BoundLease> own = ofThread();
         if (!own.isEmpty()) {
-            last = own;
+            lastLeases = own;
             lastHolder = Thread.currentThread();
         }
-        return own.isEmpty() && !isDismissed && Thread.currentThread() != lastHolder ? last : own;
+        return own.isEmpty() && !isDisabled && Thread.currentThread() != lastHolder ? lastLeases : own;
     }
 
-    /** Tells whether no holder has used the connection, and the current thread is none. It needs no turn. */
-    boolean haveNeverExisted() {
-        return last.isEmpty() && ofThread().isEmpty();
+    /** Returns whether neither an earlier caller nor the current thread has a lease. It is safe without the lock. */
+    boolean hasNeverHadLease() {
+        return lastLeases.isEmpty() && ofThread().isEmpty();
     }
 
-    /** A request that goes on after its lock, on another thread, may still load its entities. */
-    boolean haveEnded(List<BoundLease> leases) {
-        return ofThread().isEmpty() && leases.stream().noneMatch(BoundLease::isHeld);
+    /**
+     * Returns whether the thread has leases of its own, or an inherited one is still held. Otherwise reads are not
+     * fenced, so that a request that continues on another thread after the release can still load its entities.
+     */
+    boolean isActive(List<BoundLease> leases) {
+        return !ofThread().isEmpty() || leases.stream().anyMatch(BoundLease::isHeld);
+    }
+
+    boolean isActive() {
+        return isActive(current());
     }
 
     static void requireHeld(List<BoundLease> leases) {
         for (BoundLease lease : leases) {
             if (!lease.isHeld()) {
-                throw FencedTransaction.ended(lease);
+                throw FencedTransaction.leaseEnded(lease);
             }
         }
     }

@@ -9,19 +9,23 @@ import java.sql.SQLFeatureNotSupportedException;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
-/** A pool whose connections are fenced. */
+/**
+ * The {@link DataSource} that {@link JdbcFencingGuard#dataSource()} returns. It borrows from the application's pool on
+ * the calling thread, and wraps each connection in a {@link FencedConnection}, because the thread may acquire a lock
+ * later. If the thread already has a lease, {@link PoolWait} limits its wait. Thread-safe.
+ */
 record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements DataSource, BorrowLimit {
     @Override
     public Connection getConnection() throws SQLException {
-        return lend(pool::getConnection);
+        return borrowFenced(pool::getConnection);
     }
 
     @Override
     public Connection getConnection(String username, String password) throws SQLException {
-        return lend(() -> pool.getConnection(username, password));
+        return borrowFenced(() -> pool.getConnection(username, password));
     }
 
-    private Connection lend(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
+    private Connection borrowFenced(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
         return guard.fenced(ThreadLeases.fencedBy(pool).isEmpty() ? borrow.run() : limit(borrow));
     }
 

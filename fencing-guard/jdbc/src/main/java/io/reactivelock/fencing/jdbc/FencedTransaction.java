@@ -9,10 +9,9 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.OptionalSteps;
-import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Step;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.sql.internal.ForeignTransactionException;
@@ -30,62 +29,66 @@ import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
- * An {@link ApplicationTransaction} on an application's connection, for a thread that waits for each step. At its end,
- * the driver has the application's mode of auto-commit and no transaction, or the connection is evicted.
+ * Runs the guard's steps for one JDBC transaction, or for one statement in auto-commit mode: the advance, the entry
+ * check and the commit check. It is the blocking adapter of {@link ApplicationTransaction}, and is called on the
+ * application's thread under the connection's lock. Its mutable JDBC state is in {@link TransactionController}.
+ *
+ * <p>After {@link #finish}, either the driver has no transaction and the application's auto-commit mode, or the
+ * connection is evicted.
  */
 final class FencedTransaction {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
 
+    private final TransactionController owner;
+    private final Checkout checkout;
     private final List<BoundLease> leases;
-
-    private final Database database;
-    private final Connection real;
+    private final FencedDatabase database;
+    private final Connection delegate;
     private final JdbcSession session;
-    private final ThreadWait threadWait;
     private final ApplicationTransaction<JdbcSession> protocol;
 
-    /** The application's mode of auto-commit, while the guard has turned that of the driver off. */
-    private volatile @Nullable Boolean autoCommit;
-
-    private boolean hasWritten;
-    private boolean isOver;
-
-    FencedTransaction(Database database, Connection real, List<BoundLease> leases, SessionState notes, ThreadWait wait)
-            throws SQLException {
-        if (real.isClosed()) {
-            real.clearWarnings(); // throws the pool's own error; HikariCP's closed connection even fails in hashCode
-        }
-        this.database = database;
-        this.real = real;
+    FencedTransaction(TransactionController owner, Checkout checkout, List<BoundLease> leases) throws SQLException {
+        this.owner = owner;
+        this.checkout = checkout;
         this.leases = leases;
-        this.session = JdbcSession.ofCaller(database.pool(), real);
-        this.protocol = database.transaction(session, leases, notes);
-        this.threadWait = wait;
-        wait.countIn(database.pendingCalls(real, notes, leases));
+        this.database = checkout.database();
+        this.delegate = checkout.delegate();
+        if (delegate.isClosed()) {
+            delegate.clearWarnings(); // throws the pool's own error; a closed HikariCP 7 handle even fails in hashCode
+        }
+        this.session = JdbcSession.ofCaller(database.pool(), delegate);
+        this.protocol = database.transaction(session, leases, checkout.sessionState());
+        database.monitor(checkout, leases);
     }
 
     private <T> Optional<T> await(Mono<T> step) throws SQLException {
-        return threadWait.await(session.onCaller(step));
+        return checkout.driverWait().await(session.runOnCaller(step));
     }
 
-    static FencingGuardException begunEarlier(List<BoundLease> leases) {
-        return refusal(leases, "the transaction began before the lock was taken; take the lock first");
+    static FencingGuardException beganBeforeLock(List<BoundLease> leases) {
+        return rejection(leases, "the transaction began before the lock was taken; take the lock first");
     }
 
-    static FencingGuardException refusal(List<BoundLease> leases, String reason) {
+    static FencingGuardException rejection(List<BoundLease> leases, String reason) {
         String name = FencingGuardException.excerpt(
                 leases.get(leases.size() - 1).lease().name());
         return new FencingGuardException(Kind.PERMANENT, "statement under lock '" + name + "': " + reason, null);
     }
 
-    static FencingGuardException ended(BoundLease lease) {
+    /**
+     * Returns the error for a statement after the end of its lease, and records on the lease that its work was
+     * affected.
+     */
+    static FencingGuardException leaseEnded(BoundLease lease) {
         lease.disturbed();
-        return refusal(
+        return rejection(
                 List.of(lease),
                 "the lease has ended, so nothing more is sent or committed; " + ApplicationTransaction.BOOKKEEPING);
     }
 
-    /** Tells whether this transaction is checked against the tokens of some leases, which a re-entry shares. */
+    /**
+     * Returns whether this transaction checks the tokens of all given leases. Nested calls of a lock share its token.
+     */
     boolean hasTokensOf(List<BoundLease> others) {
         return others.equals(leases)
                 || others.stream()
@@ -98,43 +101,12 @@ final class FencedTransaction {
         return leases;
     }
 
-    boolean isOnPostgres() {
-        return database.product() == Product.POSTGRESQL;
+    ApplicationTransaction<JdbcSession> protocol() {
+        return protocol;
     }
 
-    boolean isOver() {
-        return isOver;
-    }
-
-    boolean hasEvicted() {
-        return protocol.isUnusable();
-    }
-
-    boolean isAutoCommit() throws SQLException {
-        Boolean own = autoCommit;
-        return own != null ? own : real.getAutoCommit();
-    }
-
-    /** Turns auto-commit off beyond the end of this transaction. */
-    void stayManual() throws SQLException {
-        protocol.fence().stayManual();
-        if (autoCommit == null) {
-            real.setAutoCommit(false);
-        } else {
-            autoCommit = false;
-        }
-    }
-
-    void requireCheckable(UserStatement statement, boolean isAutoCommitStatement) {
-        protocol.requireCheckable(statement, isAutoCommitStatement);
-    }
-
-    boolean needsStepAfter(UserStatement statement, boolean isAutoCommitStatement) {
-        return protocol.needsStepAfter(statement, isAutoCommitStatement);
-    }
-
-    /** Returns a Context with some leases, if one of them is a re-entry. */
-    static Context turnsOf(List<BoundLease> current) {
+    /** Returns a Context with the leases if one of them belongs to a nested lock call, and otherwise an empty one. */
+    static Context reentryContext(List<BoundLease> current) {
         for (int i = 0; i < current.size(); i++) {
             if (current.get(i).lease().isReentry()) {
                 return ThreadLeases.context(current);
@@ -143,103 +115,124 @@ final class FencedTransaction {
         return Context.empty();
     }
 
-    /** Admits a statement to the turns that its thread has now, which can differ from those of the begin. */
-    void admit(List<BoundLease> current, UserStatement statement, boolean isAutoCommitStatement) throws SQLException {
-        Mono<Void> step = protocol.admit(turnsOf(current), statement, isAutoCommitStatement, Thread.currentThread());
-        if (OptionalSteps.isNothing(step)) {
-            return;
-        }
-        if (isAutoCommitStatement) {
-            orRollBack(() -> await(step));
-        } else {
-            await(step);
-        }
+    /**
+     * Advances the fences for a statement in auto-commit mode, and begins its transaction if it needs one.
+     *
+     * @param disableAutoCommit runs if the driver has to leave auto-commit mode for that transaction
+     */
+    void openForAutoCommit(UserStatement statement, Step disableAutoCommit) throws SQLException {
+        start(due -> protocol.beforeAutoCommitStatement(statement, due, session.enqueue(disableAutoCommit)));
     }
 
-    /** Prepares a statement for a connection in auto-commit. */
-    void beforeAutoCommitStatement(UserStatement statement) throws SQLException {
-        Mono<Void> stopAutoCommit = session.inTurn(() -> {
-            autoCommit = true;
-            real.setAutoCommit(false);
-        });
-        start(due -> protocol.beforeAutoCommitStatement(statement, due, stopAutoCommit));
-    }
-
-    /** Advances the fences that are due on a connection without a transaction, and enters the next one if asked. */
-    void open(boolean enters) throws SQLException {
-        if (enters && isOnPostgres()) {
+    /** Advances the fences that are due, and optionally begins the transaction with the entry check. */
+    void open(boolean runsEntryCheck) throws SQLException {
+        if (runsEntryCheck && checkout.isPostgres()) {
             protocol.noteSnapshot(KnownTurns.moment());
         }
-        start(due -> enters ? protocol.open(due) : protocol.advance(due));
+        start(due -> runsEntryCheck ? protocol.open(due) : protocol.advance(due));
     }
 
-    /** PostgreSQL's driver would put its own BEGIN ahead of the guard's text. Its change of the mode sends nothing. */
+    /**
+     * Runs the first step with the tokens that still have to advance, and rolls back if it fails. On PostgreSQL, it
+     * turns auto-commit on meanwhile, because pgjdbc would send {@code BEGIN} before the guard's SQL. That switch sends
+     * nothing.
+     */
     private void start(Function<SortedMap<String, FencingToken>, Mono<Void>> step) throws SQLException {
-        orRollBack(() -> {
-            boolean switches = isOnPostgres() && !real.getAutoCommit();
-            String address = database.pool().place(real);
-            boolean mayAsk = switches || real.getAutoCommit();
-            if (switches) {
-                real.setAutoCommit(true);
+        runOrRollBack(() -> {
+            boolean togglesAutoCommit = checkout.isPostgres() && !delegate.getAutoCommit();
+            String address = database.pool().address(delegate);
+            boolean mayQuery = togglesAutoCommit || delegate.getAutoCommit();
+            if (togglesAutoCommit) {
+                delegate.setAutoCommit(true);
             }
             try {
                 await(protocol.locateSchema()
-                        .then(Mono.defer(() -> advancing(address + protocol.schemaKey(), mayAsk, step))));
+                        .then(Mono.defer(() -> advanceWith(address + protocol.schemaKey(), mayQuery, step))));
             } finally {
-                if (switches && !real.isClosed()) {
-                    real.setAutoCommit(false);
+                if (togglesAutoCommit && !delegate.isClosed()) {
+                    delegate.setAutoCommit(false);
                 }
             }
         });
     }
 
     /**
-     * @param mayAsk whether a question begins no transaction. Otherwise a second pool of one database repeats the advance,
-     *     which changes nothing
+     * Passes the due tokens to {@code step}, and records that they have advanced.
+     *
+     * @param mayQuery whether the fences can be read first without beginning a transaction. That skips a token that
+     *     another pool has advanced in the same database; advancing it again is harmless
      */
-    private Mono<Void> advancing(
-            String place, boolean mayAsk, Function<SortedMap<String, FencingToken>, Mono<Void>> step) {
-        SortedMap<String, FencingToken> due = database.toAdvance(place, leases);
-        boolean asks = mayAsk && due.values().stream().anyMatch(AdvanceRegistry::hasAdvancedAnywhere);
-        return database.advancing(
-                () -> place, due, leases, asks ? protocol.missingTokens(due).flatMap(step) : step.apply(due));
+    private Mono<Void> advanceWith(
+            String address, boolean mayQuery, Function<SortedMap<String, FencingToken>, Mono<Void>> step) {
+        SortedMap<String, FencingToken> due = database.tokensToAdvance(address, leases);
+        boolean queries = mayQuery && due.values().stream().anyMatch(AdvanceRegistry::hasAdvancedAnywhere);
+        return database.recordAdvance(
+                () -> address,
+                due,
+                leases,
+                queries ? protocol.missingTokens(due).flatMap(step) : step.apply(due));
     }
 
     /**
-     * Takes over a transaction that an object of the driver has begun. Only another connection can advance then.
+     * Takes over a transaction that is already open. A due advance needs its own commit, so it uses another connection.
      *
-     * @param since a moment before its first statement
+     * @param since a {@link KnownTurns#moment} before the transaction's first statement
      */
     void adopt(long since) throws SQLException {
         protocol.noteSnapshot(since);
-        SortedMap<String, FencingToken> due = database.toAdvance(database.pool().place(real), leases);
+        SortedMap<String, FencingToken> due = checkout.tokensToAdvance(leases);
         Mono<Void> advance = due.isEmpty() ? Mono.empty() : database.guard().advance(due);
-        orRollBack(() -> await(database.advancing(due, leases, advance).then(Mono.defer(protocol::locateSchema))));
+        runOrRollBack(
+                () -> await(database.recordAdvance(due, leases, advance).then(Mono.defer(protocol::locateSchema))));
     }
 
-    /** Prepares a statement inside the transaction. It queues behind an entry that the protocol has not waited for. */
-    void before(UserStatement statement, boolean isReadOnly) throws SQLException {
+    /**
+     * Checks that a statement may run. Inside a transaction, it also waits for a pending entry check.
+     *
+     * @param current the thread's leases now, which may belong to another nested call than those at the start
+     */
+    void before(List<BoundLease> current, UserStatement statement, boolean isAutoCommit) throws SQLException {
+        if (!isAutoCommit) {
+            protocol.requireCheckable(statement, false);
+        }
+        Mono<Void> admit = protocol.admit(reentryContext(current), statement, isAutoCommit, Thread.currentThread());
+        if (isAutoCommit) {
+            if (!OptionalSteps.isNothing(admit)) {
+                runOrRollBack(() -> await(admit));
+            }
+            return;
+        }
+        if (!OptionalSteps.isNothing(admit)) {
+            await(admit);
+        }
+        boolean isReadOnly = checkout.isReadOnly();
         boolean rollsBack = statement.isOnly(StatementKind.ROLLBACK);
         await(Mono.defer(() -> protocol.before(statement, isReadOnly))
                 .then(session.drained())
                 .then(rollsBack ? Mono.empty() : protocol.failIfRollbackOnly()));
     }
 
+    /**
+     * Runs the application's call, and cancels its statement if a lease is lost. A driver error is replaced by a
+     * {@link FencingException} if fencing caused it, as when the next holder has terminated the session.
+     */
     @Nullable
-    Object send(@Nullable Statement running, UserStatement statement, Call<?> call) throws SQLException {
-        hasWritten |= statement.weight().compareTo(StatementKind.WRITE) >= 0;
-        try {
-            return StatementCancel.<@Nullable Object>atLoss(
-                    leases,
-                    session,
-                    running,
-                    () -> session.<@Nullable Object>locked(() -> {
-                        requireNoLoss();
-                        return call.run();
-                    }));
+    Object send(@Nullable Statement running, UserStatement statement, Invocation call) throws SQLException {
+        owner.recordStatement(statement);
+        Invocation send = () -> {
+            session.lock();
+            try {
+                requireNoLostLease();
+                return call.run();
+            } finally {
+                session.unlock();
+            }
+        };
+        try (StatementCanceller canceller = StatementCanceller.of(leases, session, running)) {
+            return ThreadLeases.<@Nullable Object, SQLException>shielded(canceller, send);
         } catch (SQLException e) {
-            if (await(protocol.explain(statement, e)).orElse(e) instanceof FencingException own) {
-                throw noted(own);
+            if (await(protocol.explain(statement, e)).orElse(e) instanceof FencingException rejection) {
+                throw recordIfUnknown(rejection);
             }
             if (String.valueOf(e.getSQLState()).startsWith("08")) {
                 protocol.markRollbackOnly(e); // a driver that reconnects would go on in a new session
@@ -248,95 +241,87 @@ final class FencedTransaction {
         }
     }
 
-    /** A lease that was released in time leaves the decision to the check at the commit. */
-    private void requireNoLoss() {
+    /** Throws if a lease was lost. For a lease that was released normally, the commit check decides. */
+    private void requireNoLostLease() {
         for (BoundLease lease : leases) {
             if (lease.isLost()) {
-                throw ended(lease);
+                throw leaseEnded(lease);
             }
         }
     }
 
-    /** Takes the step after a statement. The transaction is over afterwards, unless the application has one open. */
+    /** Runs the step after a statement, such as its commit. Then finishes, unless a transaction stays open. */
     void after(UserStatement statement, boolean hasFailed) throws SQLException {
         if (!protocol.fence().mayCommit(statement)) {
-            orRollBack(this::requireNoLoss);
+            runOrRollBack(this::requireNoLostLease);
         }
-        boolean staysOpen = ending(protocol.after(statement, hasFailed)).orElseThrow();
+        boolean staysOpen = awaitEnd(protocol.after(statement, hasFailed)).orElseThrow();
         if (!hasFailed && statement.boundary() != StatementKind.ROLLBACK && (!staysOpen || statement.ends())) {
-            noteCommit();
+            owner.recordCommit(leases);
         }
         if (!staysOpen) {
-            restore();
+            finish();
         }
     }
 
+    /** Runs the commit check and commits. A failure rolls back. */
     void commit() throws SQLException {
-        orRollBack(this::requireNoLoss);
-        ending(protocol.commit(ofDriver(real::commit), ofDriver(real::rollback))
+        runOrRollBack(this::requireNoLostLease);
+        awaitEnd(protocol.commit(unlessAutoCommit(delegate::commit), unlessAutoCommit(delegate::rollback))
                 .onErrorMap(protocol::translateCommitError));
-        noteCommit();
-        restore();
+        owner.recordCommit(leases);
+        finish();
     }
 
-    private void noteCommit() {
-        if (hasWritten) {
-            leases.forEach(BoundLease::committed);
-        }
-    }
-
-    /** Waits for a step that has rolled back if it fails. */
-    private <T> Optional<T> ending(Mono<T> step) throws SQLException {
+    /** Waits for a step that rolls back by itself if it fails, and cleans up the connection after such a failure. */
+    private <T> Optional<T> awaitEnd(Mono<T> step) throws SQLException {
         try {
             return await(step);
         } catch (SQLException | RuntimeException e) {
-            noted(e);
+            recordIfUnknown(e);
             try {
                 // the protocol has read the fences after its rollback, which can begin another transaction
-                if (!protocol.isUnusable() && !real.getAutoCommit()) {
-                    real.rollback();
+                if (!protocol.isUnusable() && !delegate.getAutoCommit()) {
+                    delegate.rollback();
                 }
             } catch (SQLException | RuntimeException second) {
                 suppress(e, second);
                 protocol.markUnusable();
             }
-            restore();
+            finish();
             throw e;
         }
     }
 
-    private <E extends Exception> E noted(E error) {
+    /** Tells the leases if an error leaves the outcome of a commit unknown, and returns that error. */
+    private <E extends Exception> E recordIfUnknown(E error) {
         if (error instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
             leases.forEach(lease -> lease.maybeCommitted(failure));
         }
         return error;
     }
 
-    void rollBackAtClose() throws SQLException {
-        protocol.warnOfOpenWrites();
-        rollBack();
-    }
-
     void rollBack() throws SQLException {
         try {
-            await(protocol.rollBack(ofDriver(real::rollback)));
+            await(protocol.rollBack(unlessAutoCommit(delegate::rollback)));
         } finally {
-            restore();
+            finish();
         }
     }
 
-    /** Ends this object, which has no transaction left. A failure here must not hide the outcome of a commit. */
-    void restore() throws SQLException {
-        Boolean own = autoCommit;
-        autoCommit = null;
-        isOver = true;
+    /**
+     * Detaches from the connection after the transaction's end, and restores auto-commit. If that fails, it evicts the
+     * connection instead of throwing, which would hide the outcome of the commit.
+     */
+    void finish() throws SQLException {
+        Boolean autoCommit = owner.detach();
         protocol.end();
         try {
-            if (own != null && !protocol.isUnusable()) {
-                // The server is in auto-commit again, and a driver must learn that before it can skip a change.
-                real.setAutoCommit(true);
-                if (!own) {
-                    real.setAutoCommit(false);
+            if (autoCommit != null && !protocol.isUnusable()) {
+                // The server is back in auto-commit mode. The driver must know, or it would skip the next change.
+                delegate.setAutoCommit(true);
+                if (!autoCommit) {
+                    delegate.setAutoCommit(false);
                 }
             }
         } catch (SQLException e) {
@@ -344,18 +329,19 @@ final class FencedTransaction {
             protocol.markUnusable();
         }
         if (protocol.isUnusable()) {
-            session.sever();
+            owner.markEvicted();
+            session.evict();
         }
         session.retire();
     }
 
     /** Runs a step, and ends the transaction if it fails. */
-    private void orRollBack(Step step) throws SQLException {
+    private void runOrRollBack(Step step) throws SQLException {
         try {
             step.run();
         } catch (ForeignTransactionException e) {
             rollBack();
-            throw begunEarlier(leases);
+            throw beganBeforeLock(leases);
         } catch (SQLException | RuntimeException | Error e) {
             try {
                 rollBack();
@@ -372,10 +358,13 @@ final class FencedTransaction {
         }
     }
 
-    /** A driver in auto-commit refuses to end a transaction, so the protocol ends one of its own with a text. */
-    private Mono<Void> ofDriver(Step end) {
-        return session.inTurn(() -> {
-            if (!real.getAutoCommit()) {
+    /**
+     * Calls {@code Connection.commit()} or {@code rollback()}, unless auto-commit is on. JDBC forbids both calls in
+     * that mode, so the guard ends its transaction with SQL instead.
+     */
+    private Mono<Void> unlessAutoCommit(Step end) {
+        return session.enqueue(() -> {
+            if (!delegate.getAutoCommit()) {
                 end.run();
             }
         });

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.sql.internal.RetryingExecutor;
@@ -14,37 +15,54 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Mono;
 
-/** The two ways between JDBC, which blocks and throws, and the protocol, which does neither. */
+/** Converts between blocking JDBC calls, which throw {@link SQLException}, and the guard's {@link Mono}s. */
 final class JdbcCalls {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
     /**
-     * Runs the guard's statements for callers that must not block, and its cancels. A connection needs one thread
-     * at a time. A shared scheduler could queue a commit behind the job that waits for it.
+     * Runs cancel requests, and the guard's SQL for callers that must not block. A shared, bounded scheduler could
+     * queue a commit behind the task that waits for it.
      */
-    static final Executor THREADS = RetryingExecutor.cached(JdbcCalls::thread, 60);
+    static final Executor EXECUTOR = RetryingExecutor.cached(JdbcCalls::thread, 60);
 
     private JdbcCalls() {}
 
-    /** A call of a driver. */
+    /** A blocking JDBC call. */
     @FunctionalInterface
     interface Call<T extends @Nullable Object> {
         T run() throws SQLException;
     }
 
-    /** A call of a driver without a result. */
+    /** An application's call of a JDBC method, which a proxy has intercepted and can pass on to the driver. */
+    @FunctionalInterface
+    interface Invocation extends Call<@Nullable Object>, ThreadLeases.Call<@Nullable Object, SQLException> {
+        @Override
+        @SuppressWarnings("NullAway") // it ignores the nullable type arguments of the supertypes
+        @Nullable
+        Object run() throws SQLException;
+    }
+
+    /** A blocking JDBC call without a result. */
     @FunctionalInterface
     interface Step {
         void run() throws SQLException;
+    }
+
+    /** Adapts a step to a call that returns true. */
+    static Call<Boolean> asCall(Step step) {
+        return () -> {
+            step.run();
+            return true;
+        };
     }
 
     static Thread thread(Runnable work) {
         return RetryingExecutor.newThread("fencing-guard-jdbc-" + NUMBERS.incrementAndGet(), work);
     }
 
-    /** Runs a call for each subscription. A cancel does not stop it. */
-    static <T> Mono<T> on(Executor threads, Call<T> call) {
-        return Mono.create(sink -> threads.execute(() -> {
+    /** Runs a call on the executor for each subscription. Cancelling the subscription does not stop it. */
+    static <T> Mono<T> on(Executor executor, Call<T> call) {
+        return Mono.create(sink -> executor.execute(() -> {
             T value;
             try {
                 value = call.run();
@@ -56,20 +74,20 @@ final class JdbcCalls {
         }));
     }
 
-    /** Waits for a call, and throws a driver's error as it is. */
+    /** Blocks uninterruptibly for a result, and rethrows an {@link SQLException} unwrapped. */
     static <T> Optional<T> await(Mono<T> call) throws SQLException {
         try {
             return BlockingCalls.awaitUninterruptibly(call);
         } catch (RuntimeException e) {
-            if (Exceptions.unwrap(e) instanceof SQLException ofDriver) {
-                throw ofDriver;
+            if (Exceptions.unwrap(e) instanceof SQLException driverError) {
+                throw driverError;
             }
             throw e;
         }
     }
 
-    /** Returns the only kind of exception that frameworks expect from a JDBC method. */
-    static SQLException asSql(FencingException error) {
+    /** Wraps an error of the guard, because frameworks expect only an {@link SQLException} from a JDBC method. */
+    static SQLException toSqlException(FencingException error) {
         if (error instanceof FencingGuardException failure) {
             return switch (failure.kind()) {
                 case UNKNOWN -> new SQLException(error.getMessage(), "08007", error);

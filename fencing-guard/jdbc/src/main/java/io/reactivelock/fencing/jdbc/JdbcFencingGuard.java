@@ -34,8 +34,8 @@ import reactor.core.publisher.Sinks;
  * }</pre>
  *
  * <p>The methods of {@link FencingGuard} do not block: they use JDBC on daemon threads of the guard. The methods of this
- * class that send block, and throw {@link IllegalStateException} on an event loop. A guard serves one database, is
- * thread-safe, and needs no closing. Create one for each pool.
+ * class that access the database block, and throw {@link IllegalStateException} on an event loop. A guard serves one
+ * database, is thread-safe, and needs no closing. Create one for each pool.
  */
 public final class JdbcFencingGuard implements FencingGuard {
     private final LazyDatabase lazyDatabase;
@@ -56,7 +56,7 @@ public final class JdbcFencingGuard implements FencingGuard {
         /**
          * Runs the statements.
          *
-         * @param connection a connection that ends with the work; it refuses to commit or roll back
+         * @param connection a connection that ends with the work; it rejects commit and rollback
          * @return the result
          * @throws SQLException if a statement fails
          */
@@ -85,24 +85,24 @@ public final class JdbcFencingGuard implements FencingGuard {
     }
 
     /**
-     * Tells whether a connection leads to PostgreSQL, MySQL or MariaDB. Elsewhere, each fenced statement fails.
+     * Returns whether a connection leads to PostgreSQL, MySQL or MariaDB. Elsewhere, each fenced statement fails.
      *
      * @param connection any connection
      * @return whether the guard knows its database
      * @throws SQLException if the driver cannot name the database
      */
     public static boolean supports(Connection connection) throws SQLException {
-        return Product.find(connection) != null;
+        return LazyDatabase.supports(connection.getMetaData().getDatabaseProductName());
     }
 
     /**
      * Returns the pool with fenced connections. Threads without a lease use them as before.
      *
-     * <p>The first statement under a lease advances its fence, on the same connection. A transaction enters all leases of
-     * the thread and is checked at its commit, and a write in auto-commit gets a checked transaction. The next holder ends
-     * the session of a transaction that stays open. A statement is refused after the loss of a
-     * lease, and in a transaction that began before the lock. A rejection is an {@link SQLException} whose cause is the
-     * {@link FencingException}.
+     * <p>The first statement under a lease advances its fence, on the same connection. A transaction is checked against
+     * all leases of the thread at its start and at its commit, and a write in auto-commit mode gets its own checked
+     * transaction. The next holder terminates the session of a transaction that stays open. A statement is rejected
+     * after the loss of a lease, and in a transaction that began before the lock. A rejection is an
+     * {@link SQLException} whose cause is the {@link FencingException}.
      *
      * @return the data source for the application; {@code unwrap} reaches the pool
      */
@@ -119,7 +119,7 @@ public final class JdbcFencingGuard implements FencingGuard {
     public Connection fenced(Connection connection) {
         WrappedBorrow.serve(fence());
         WrappedBorrow.lent(connection);
-        return ConnectionHandle.behind(connection) instanceof FencedConnection own && own.isOf(lazyDatabase)
+        return ConnectionProxy.of(connection) instanceof FencedConnection existing && existing.belongsTo(lazyDatabase)
                 ? connection
                 : new FencedConnection(connection, lazyDatabase).proxy();
     }
@@ -154,7 +154,7 @@ public final class JdbcFencingGuard implements FencingGuard {
         await("lift()", database -> database.guard().lift(table));
     }
 
-    private void await(String method, Function<Database, Mono<Void>> call) {
+    private void await(String method, Function<FencedDatabase, Mono<Void>> call) {
         BlockingCalls.requireBlockingThread(method);
         BlockingCalls.awaitUninterruptibly(lazyDatabase.find().flatMap(call));
     }
@@ -204,12 +204,12 @@ public final class JdbcFencingGuard implements FencingGuard {
      */
     public void check(Connection connection, String resource, FencingToken token) throws SQLException {
         BlockingCalls.requireBlockingThread("check()");
-        Database database = lazyDatabase.of(connection);
+        FencedDatabase database = lazyDatabase.of(connection);
         JdbcSession session = JdbcSession.ofCaller(database.pool(), connection);
         try {
             JdbcCalls.await(database.guard()
                     .check(session, resource, token, Thread.currentThread())
-                    .contextWrite(FencedTransaction.turnsOf(ThreadLeases.fencedBy(fence()))));
+                    .contextWrite(FencedTransaction.reentryContext(ThreadLeases.fencedBy(fence()))));
         } finally {
             session.retire();
         }
@@ -217,25 +217,29 @@ public final class JdbcFencingGuard implements FencingGuard {
 
     private record Result<T extends @Nullable Object>(T value) {}
 
+    /**
+     * Runs blocking work inside the guard's reactive transaction. That transaction publishes its connection, and waits
+     * while this thread runs the work. Returns empty if the operation was already committed.
+     */
     private <T extends @Nullable Object> Optional<Result<T>> write(
             String resource, FencingToken token, @Nullable String operation, Work<T> work) throws SQLException {
         Objects.requireNonNull(work, "work");
         BlockingCalls.requireBlockingThread("write()");
         List<BoundLease> leases = ThreadLeases.fencedBy(fence());
-        Sinks.One<Connection> lent = Sinks.one();
+        Sinks.One<Connection> workConnection = Sinks.one();
         Sinks.Empty<Void> done = Sinks.empty();
         Mono<Void> outcome = lazyDatabase
                 .call(database -> (database.hasAdvanced(resource, token, leases)
                                 ? Mono.empty()
                                 : advance(database, resource, token, leases))
                         .then(database.guard().write(resource, token, operation, session -> {
-                            lent.tryEmitValue(session.lent());
+                            workConnection.tryEmitValue(session.workConnection());
                             return done.asMono();
                         })))
                 .contextWrite(ThreadLeases.context(leases))
                 .cache();
         Optional<Connection> connection =
-                JdbcCalls.await(Mono.firstWithSignal(lent.asMono(), outcome.then(Mono.empty())));
+                JdbcCalls.await(Mono.firstWithSignal(workConnection.asMono(), outcome.then(Mono.empty())));
         if (connection.isEmpty()) {
             return Optional.empty();
         }
@@ -245,8 +249,8 @@ public final class JdbcFencingGuard implements FencingGuard {
         } catch (Throwable e) {
             done.tryEmitError(e instanceof Exception ? e : new IllegalStateException(e));
             BlockingCalls.awaitUninterruptibly(outcome.onErrorComplete());
-            if (e instanceof SQLException && e.getCause() instanceof FencingException refusal) {
-                throw refusal;
+            if (e instanceof SQLException && e.getCause() instanceof FencingException rejection) {
+                throw rejection;
             }
             throw e;
         }
@@ -256,9 +260,10 @@ public final class JdbcFencingGuard implements FencingGuard {
         return Optional.of(result);
     }
 
-    private static Mono<Void> advance(Database database, String resource, FencingToken token, List<BoundLease> leases) {
+    private static Mono<Void> advance(
+            FencedDatabase database, String resource, FencingToken token, List<BoundLease> leases) {
         Mono<Void> advance = database.guard().advance(resource, token);
-        return database.advancing(Map.of(resource, token), leases, advance);
+        return database.recordAdvance(Map.of(resource, token), leases, advance);
     }
 
     @Override
@@ -270,7 +275,7 @@ public final class JdbcFencingGuard implements FencingGuard {
     public Mono<Void> advance(Map<String, FencingToken> tokens) {
         return lazyDatabase.call(database -> {
             Mono<Void> advance = database.guard().advance(tokens);
-            return database.advancing(Map.copyOf(tokens), List.of(), advance);
+            return database.recordAdvance(Map.copyOf(tokens), List.of(), advance);
         });
     }
 

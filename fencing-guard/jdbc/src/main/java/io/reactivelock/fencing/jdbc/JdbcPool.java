@@ -25,32 +25,35 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** An application's {@link DataSource} as a source of sessions. */
+/**
+ * Adapts the application's {@link DataSource} to the guard's non-blocking {@link SqlPool}. It borrows connections for
+ * the guard's own transactions on background threads, and extracts SQLSTATEs and error codes. Thread-safe.
+ */
 final class JdbcPool implements SqlPool<JdbcSession> {
 
-    /** Further calls queue, so that a burst does not start a thread for each. */
-    private static final int BORROWERS = 16;
+    /** The most threads that wait in {@code getConnection}. Additional requests queue. */
+    private static final int BORROW_THREADS = 16;
 
-    /** MariaDB's driver reports a closed connection with this number. */
+    /** The error code with which MariaDB Connector/J 3.5 reports a closed connection. */
     private static final int CLOSED = 1220;
 
     private final DataSource source;
     private final boolean isMySql;
     private final boolean mayRoute;
     private final FencingGuardOptions options;
-    private final Executor borrowers;
+    private final Executor borrowExecutor;
 
-    private volatile String ownPlace = "";
+    private volatile String lastAddress = "";
 
     /**
-     * @param borrowers the threads that wait for a connection
+     * @param borrowExecutor the threads that wait for a connection
      */
-    JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options, Executor borrowers) {
+    JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options, Executor borrowExecutor) {
         this.source = source;
         this.isMySql = isMySql;
         this.mayRoute = !KnownPools.hasSingleAddress(source);
         this.options = options;
-        this.borrowers = borrowers;
+        this.borrowExecutor = borrowExecutor;
     }
 
     @Override
@@ -66,39 +69,39 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return options;
     }
 
-    static Executor newBorrowers() {
-        ThreadPoolExecutor threads = new ThreadPoolExecutor(
-                BORROWERS, BORROWERS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), JdbcCalls::thread);
-        threads.allowCoreThreadTimeOut(true);
-        return threads;
+    static Executor newBorrowExecutor() {
+        ThreadPoolExecutor executor = new ThreadPoolExecutor(
+                BORROW_THREADS, BORROW_THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), JdbcCalls::thread);
+        executor.allowCoreThreadTimeOut(true);
+        return executor;
     }
 
     @Override
-    public Dialect dialect(FencingGuardOptions ofGuard) {
-        return isMySql ? new MySqlDialect(this, ofGuard) : new PostgresDialect(this, ofGuard);
+    public Dialect dialect(FencingGuardOptions guardOptions) {
+        return isMySql ? new MySqlDialect(this, guardOptions) : new PostgresDialect(this, guardOptions);
     }
 
     @Override
     public Mono<SqlSession<JdbcSession>> borrow() {
-        return open(borrowers, source::getConnection);
+        return open(borrowExecutor, source::getConnection);
     }
 
     @Override
     public Mono<SqlSession<JdbcSession>> connectOutsidePool() {
-        return open(JdbcCalls.THREADS, () -> {
+        return open(JdbcCalls.EXECUTOR, () -> {
             Connection unpooled = KnownPools.connectOutside(source).orElse(null);
             return unpooled != null ? unpooled : source.getConnection();
         });
     }
 
-    /** Returns a name for the database behind a connection, which differs only between the targets of a router. */
-    String place(Connection connection) throws SQLException {
+    /** Identifies a connection's database: by its JDBC URL if the data source may route, or else by an empty string. */
+    String address(Connection connection) throws SQLException {
         return mayRoute ? String.valueOf(connection.getMetaData().getURL()) : "";
     }
 
-    /** Returns the {@link #place} of the guard's own last call. */
-    String ownPlace() {
-        return ownPlace;
+    /** Returns the {@link #address} of the connection that the guard borrowed last. */
+    String lastAddress() {
+        return lastAddress;
     }
 
     /**
@@ -109,12 +112,12 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return PoolSetUp.commit(source, connect.run());
     }
 
-    private Mono<SqlSession<JdbcSession>> open(Executor threads, Call<Connection> connect) {
-        return JdbcCalls.on(threads, () -> {
+    private Mono<SqlSession<JdbcSession>> open(Executor executor, Call<Connection> connect) {
+        return JdbcCalls.on(executor, () -> {
             Connection connection = checkOut(connect);
             try {
-                FencedConnection.dismissInside(connection);
-                ownPlace = place(connection);
+                FencedConnection.disableInnerFences(connection);
+                lastAddress = address(connection);
                 return JdbcSession.borrowed(this, connection);
             } catch (SQLException | RuntimeException e) {
                 try (connection) {
@@ -131,19 +134,19 @@ final class JdbcPool implements SqlPool<JdbcSession> {
 
     @Override
     public @Nullable String state(Throwable error) {
-        if (error instanceof SQLException answer && !(error.getCause() instanceof FencingException)) {
-            return Objects.requireNonNullElse(answer.getSQLState(), FenceErrors.LOST);
+        if (error instanceof SQLException sqlError && !(error.getCause() instanceof FencingException)) {
+            return Objects.requireNonNullElse(sqlError.getSQLState(), FenceErrors.LOST);
         }
         return error instanceof TimeoutException || error instanceof EOFException ? FenceErrors.LOST : null;
     }
 
-    /** The drivers report their own failures with a number below 1000. */
+    /** Returns MySQL's error code. A code below 1000 comes from the driver, and counts as a lost connection. */
     @Override
     public int number(Throwable error) {
         if (state(error) == null) {
             return MySqlErrors.NONE;
         }
-        int number = error instanceof SQLException answer ? answer.getErrorCode() : 0;
+        int number = error instanceof SQLException sqlError ? sqlError.getErrorCode() : 0;
         return number < 1000 || number == CLOSED ? MySqlErrors.LOST : number;
     }
 }

@@ -1,13 +1,18 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
+import io.reactivelock.sql.internal.ProductNames;
+import io.reactivelock.sql.internal.drivers.JdbcDrivers;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import io.reactivelock.sql.internal.pools.PoolSetUp;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
@@ -16,80 +21,109 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
-/** Finds the database behind a pool with the first connection, so that a guard can exist before its server. */
+/**
+ * Detects on first use whether a pool leads to PostgreSQL or MySQL, and then provides the matching
+ * {@link FencedDatabase}. A {@link JdbcFencingGuard} can therefore be created while its server is down. Thread-safe.
+ */
 final class LazyDatabase {
-    private static final String WHAT = "first call of the guard";
+    private static final String DESCRIPTION = "first call of the guard";
 
     private final DataSource source;
     private final FencingGuardOptions options;
-    private final Executor borrowers = JdbcPool.newBorrowers();
-    private final AtomicReference<@Nullable Database> found = new AtomicReference<>();
+    private final Executor borrowExecutor = JdbcPool.newBorrowExecutor();
+    private final AtomicReference<@Nullable FencedDatabase> found = new AtomicReference<>();
 
-    /** Checks the arguments of early calls. It also reads its SQL from the class path, where blocking is allowed. */
-    private final Database postgres;
+    /**
+     * The instance for PostgreSQL, which also validates arguments until the product is known. It is created eagerly,
+     * because it reads SQL from the class path, and later callers may be on an event loop.
+     */
+    private final FencedDatabase postgres;
 
     LazyDatabase(DataSource source, FencingGuardOptions options) {
         this.source = source;
         this.options = options;
-        this.postgres = new Database(Product.POSTGRESQL, new JdbcPool(source, false, options, borrowers));
+        this.postgres = new FencedDatabase(new JdbcPool(source, false, options, borrowExecutor));
     }
 
     DataSource source() {
         return source;
     }
 
-    /** Returns the database, unless no connection has shown it yet. */
+    /** Returns the database, or null if it has not been detected yet. */
     @Nullable
-    Database known() {
+    FencedDatabase known() {
         return found.get();
     }
 
     /** Returns the database for a step that sends nothing, and so does not depend on the product. */
-    Database knownOrAssumed() {
+    FencedDatabase knownOrAssumed() {
         return Objects.requireNonNullElse(found.get(), postgres);
     }
 
-    Database of(Connection connection) throws SQLException {
-        Database known = found.get();
+    /** Returns the database, and detects it from the connection if necessary. This method may block. */
+    FencedDatabase of(Connection connection) throws SQLException {
+        FencedDatabase known = found.get();
         if (known != null) {
             return known;
         }
-        Product product = Product.of(connection);
-        if (product == Product.POSTGRESQL) {
-            PoolSetUp.warnIfWrapped(source);
+        String product = connection.getMetaData().getDatabaseProductName();
+        if (!supports(product)) {
+            throw unsupported("the database must be PostgreSQL, MySQL or MariaDB, but was " + product);
         }
-        return of(product);
+        boolean isMySql = ProductNames.isMySql(product);
+        if (!isMySql) {
+            PoolSetUp.warnIfWrapped(source);
+        } else if (JdbcDrivers.replaysTransactions(JdbcConnections.unwrapPhysical(connection))) {
+            throw unsupported("transactionReplay must be false: the driver would repeat a transaction that has"
+                    + " committed, or whose reads are outdated");
+        }
+        return select(isMySql);
     }
 
-    Database of(Product product) {
-        Database created =
-                product.isMySql() ? new Database(product, new JdbcPool(source, true, options, borrowers)) : postgres;
-        Database earlier = found.compareAndExchange(null, created);
+    static boolean supports(String productName) {
+        String name = productName.toLowerCase(Locale.ROOT);
+        return ProductNames.isMySql(name) || name.contains("postgresql");
+    }
+
+    private static FencingGuardException unsupported(String rule) {
+        return new FencingGuardException(FencingGuardException.Kind.PERMANENT, rule, null);
+    }
+
+    /** Records the product, and returns its database. If several threads detect it at once, the first one wins. */
+    FencedDatabase select(boolean isMySql) {
+        FencedDatabase created =
+                isMySql ? new FencedDatabase(new JdbcPool(source, true, options, borrowExecutor)) : postgres;
+        FencedDatabase earlier = found.compareAndExchange(null, created);
         return earlier == null ? created : earlier;
     }
 
-    /** Builds a call at once, so that invalid arguments throw. */
-    <T> Mono<T> call(Function<Database, Mono<T>> call) {
-        Database known = found.get();
+    /**
+     * Runs an operation once the database is detected. It is assembled immediately, so that invalid arguments throw.
+     */
+    <T> Mono<T> call(Function<FencedDatabase, Mono<T>> call) {
+        FencedDatabase known = found.get();
         Mono<T> built = call.apply(known == null ? postgres : known);
         return known != null ? built : find().flatMap(database -> database == postgres ? built : call.apply(database));
     }
 
-    Mono<Database> find() {
+    /** Emits the database. If necessary, it borrows a connection on a guard thread to detect it. */
+    Mono<FencedDatabase> find() {
         return Mono.fromSupplier(found::get)
-                .switchIfEmpty(JdbcCalls.on(borrowers, () -> {
+                .switchIfEmpty(JdbcCalls.on(borrowExecutor, () -> {
                             try (Connection connection = postgres.pool().checkOut(source::getConnection)) {
                                 return of(connection);
                             }
                         })
-                        .onErrorMap(e -> !(e instanceof FencingException), this::ofConnecting)
-                        .timeout(options.replyTimeout(), Mono.error(() -> FenceErrors.noConnection(WHAT, options))));
+                        .onErrorMap(e -> !(e instanceof FencingException), this::translateConnectError)
+                        .timeout(
+                                options.replyTimeout(),
+                                Mono.error(() -> FenceErrors.noConnection(DESCRIPTION, options))));
     }
 
-    private Throwable ofConnecting(Throwable error) {
+    private Throwable translateConnectError(Throwable error) {
         JdbcPool pool = postgres.pool();
         return MySqlFailure.isLoginRejected(error, pool::number)
-                ? new MySqlErrors(pool::number).ofConnecting(WHAT, error)
-                : new FenceErrors(pool::state).ofConnecting(WHAT, error);
+                ? new MySqlErrors(pool::number).ofConnecting(DESCRIPTION, error)
+                : new FenceErrors(pool::state).ofConnecting(DESCRIPTION, error);
     }
 }

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
@@ -12,7 +13,10 @@ import org.postgresql.jdbc.AutoSave;
 import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
-/** The calls of PostgreSQL's driver that JDBC lacks. An application on MySQL never loads this class. */
+/**
+ * Gives the guard the features of pgjdbc 42.7 that JDBC lacks: the transaction status, {@code autosave} and
+ * cancellation. Only this class refers to pgjdbc's types, so an application on MySQL does not need that driver.
+ */
 final class PgDriver {
     private final BaseConnection connection;
 
@@ -20,53 +24,57 @@ final class PgDriver {
         this.connection = connection.unwrap(BaseConnection.class);
     }
 
-    /** Sends nothing, but waits for a running statement. */
+    /** Returns whether a transaction is open or has failed. It sends nothing, but waits for a running statement. */
     boolean isInTransaction() {
         return connection.getTransactionState() != TransactionState.IDLE;
     }
 
-    /** Returns the process id in the server's greeting. A pooler sends an id of its own. */
+    /** Returns the process ID from the handshake. A pooler such as PgBouncer reports an ID of its own. */
     int backendPid() {
         return connection.getBackendPID();
     }
 
     /**
-     * Runs a call without the driver's automatic savepoint, which would undo a failed check and let the transaction go
-     * on. The server also refuses to set an isolation level after a savepoint. The switch sends nothing.
+     * Runs a call with {@code autosave=never}. An automatic savepoint would undo a failed check and let the transaction
+     * continue, and PostgreSQL rejects a new isolation level after a savepoint. The switch sends nothing.
      */
     <T> T withoutAutosave(Call<T> call) throws SQLException {
         return with(AutoSave.NEVER, call);
     }
 
     /**
-     * Runs a statement that the application has sent in auto-commit. There the driver prepares it again when the server
-     * has dropped its plan, as after a migration. Inside the guard's transaction, it needs its own savepoint for that,
-     * which it sends in the same round trip, and only before a statement that returns rows.
+     * Runs an auto-commit statement with at least {@code autosave=conservative}. In auto-commit mode, pgjdbc retries a
+     * statement whose cached plan is stale, as after a migration. Inside the guard's transaction, it needs a savepoint
+     * for that. The savepoint costs no additional round trip.
      */
-    <T extends @Nullable Object> T withSecondPlan(Call<T> call) throws SQLException {
-        return connection.getAutosave() == AutoSave.NEVER ? with(AutoSave.CONSERVATIVE, call) : call.run();
+    @Nullable
+    Object withStalePlanRetry(Invocation call) throws SQLException {
+        return connection.getAutosave() == AutoSave.NEVER
+                ? this.<@Nullable Object>with(AutoSave.CONSERVATIVE, call)
+                : call.run();
     }
 
     private <T extends @Nullable Object> T with(AutoSave mode, Call<T> call) throws SQLException {
-        AutoSave ofApplication = connection.getAutosave();
+        AutoSave previous = connection.getAutosave();
         connection.setAutosave(mode);
         try {
             return call.run();
         } finally {
-            connection.setAutosave(ofApplication);
+            connection.setAutosave(previous);
         }
     }
 
-    /** Returns after the server has read the request. */
+    /** Cancels the running statement from any thread, and returns after the server has read the request. */
     void cancel() throws SQLException {
         connection.cancelQuery();
     }
 
     static Reply.Notice notice(SQLWarning warning) {
-        ServerErrorMessage ofServer = warning instanceof PSQLWarning own ? own.getServerErrorMessage() : null;
+        ServerErrorMessage serverMessage =
+                warning instanceof PSQLWarning pgWarning ? pgWarning.getServerErrorMessage() : null;
         return new Reply.Notice(
                 warning.getSQLState(),
-                ofServer == null ? null : ofServer.getRoutine(),
+                serverMessage == null ? null : serverMessage.getRoutine(),
                 String.valueOf(warning.getMessage()));
     }
 }

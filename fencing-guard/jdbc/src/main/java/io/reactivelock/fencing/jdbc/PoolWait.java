@@ -7,8 +7,9 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 
 /**
- * A holder's wait for a connection of its pool. Some pools wait without a limit, and the lock would stay taken
- * meanwhile. The detector therefore interrupts the thread at the silence limit.
+ * Limits how long a lock holder waits in {@link FencedDataSource#getConnection()}. Some pools wait forever, and the
+ * lock would stay held meanwhile. The dead-connection detector therefore interrupts the borrowing thread after the
+ * guard's {@code silenceLimit}.
  */
 final class PoolWait {
 
@@ -20,10 +21,11 @@ final class PoolWait {
 
     private PoolWait() {}
 
-    static Connection borrow(Database database, ThreadLeases.Call<Connection, SQLException> borrow)
+    /** Borrows on the current thread, and throws {@link SQLTransientConnectionException} at the limit. */
+    static Connection borrow(FencedDatabase database, ThreadLeases.Call<Connection, SQLException> borrow)
             throws SQLException {
-        PoolWait own = new PoolWait();
-        PendingCalls pendingCalls = database.detector().forConnection(own::interrupt);
+        PoolWait wait = new PoolWait();
+        PendingCalls pendingCalls = database.detector().forConnection(wait::interrupt);
         pendingCalls.begin(PendingCalls.FOR_SERVER);
         try {
             return database.pool().checkOut(borrow::run);
@@ -33,7 +35,7 @@ final class PoolWait {
                     : e;
         } finally {
             pendingCalls.end(PendingCalls.FOR_SERVER);
-            own.end();
+            wait.end();
         }
     }
 
@@ -44,6 +46,7 @@ final class PoolWait {
         }
     }
 
+    /** Prevents a late interrupt, and clears the thread's interrupt flag if this class has set it. */
     private synchronized void end() {
         hasEnded = true;
         if (hasInterrupted) {

@@ -8,65 +8,65 @@ import java.sql.SQLException;
 import java.util.Optional;
 
 /**
- * The read-only mode that an application has chosen for its connection. A driver with a replication URL answers that
- * mode by moving to a replica, which can lack the writes of the last holder. A holder's driver therefore keeps the mode
- * only if it stays on its socket. The connection's turn guards this object. (E24)
+ * Implements {@code setReadOnly} for a {@link FencedConnection}, whose lock guards it. With a replication URL, that
+ * call makes the driver switch to a replica, which may lack the previous lock holder's writes. Under a lease, the mode
+ * is therefore undone if the driver's socket changes, and is only reported to the application. (E24)
  */
 final class ReadOnlyMode {
     private enum State {
-        /** The application has not asked for the mode. */
+        /** The application has not requested read-only mode. */
         OFF,
-        /** The driver got the mode without a lease, and may have moved. */
+        /** The mode was set without a lease, so the driver may be on a replica. */
         UNCHECKED,
-        /** The driver has the mode, and has kept its session. */
-        IN_PLACE,
-        /** The driver is back in its first session, and only the application believes in the mode. */
-        WITHHELD
+        /** The driver is read-only, and has stayed on its server. */
+        APPLIED,
+        /** The driver is back on the primary and writable, but {@code isReadOnly} still returns true. */
+        EMULATED
     }
 
-    private final Connection real;
+    private final Connection delegate;
     private State state = State.OFF;
 
-    ReadOnlyMode(Connection real) {
-        this.real = real;
+    ReadOnlyMode(Connection delegate) {
+        this.delegate = delegate;
     }
 
-    /** Tells whether the application has turned the mode on. Connector/J would ask the server. */
-    boolean isChosen() {
+    /** Returns whether the application has turned read-only mode on. */
+    boolean isRequested() {
         return state != State.OFF;
     }
 
-    boolean isWithheld() {
-        return state == State.WITHHELD;
+    boolean isEmulated() {
+        return state == State.EMULATED;
     }
 
-    void choose(boolean isReadOnly, boolean isUnderLease) throws SQLException {
-        if (!isReadOnly || !isUnderLease || state == State.UNCHECKED || real.isClosed()) {
-            real.setReadOnly(isReadOnly);
+    void set(boolean isReadOnly, boolean isUnderLease) throws SQLException {
+        if (!isReadOnly || !isUnderLease || state == State.UNCHECKED || delegate.isClosed()) {
+            delegate.setReadOnly(isReadOnly);
             state = isReadOnly ? State.UNCHECKED : State.OFF;
             return;
         }
         Optional<DriverSocket> before = socket();
-        real.setReadOnly(true);
+        delegate.setReadOnly(true);
         state = State.UNCHECKED;
-        // A driver that hides its socket may have moved too.
+        // If the socket is inaccessible, assume that the driver has switched servers.
         if (before.isPresent() && before.equals(socket())) {
-            state = State.IN_PLACE;
+            state = State.APPLIED;
         } else {
-            real.setReadOnly(false);
-            state = State.WITHHELD;
+            delegate.setReadOnly(false);
+            state = State.EMULATED;
         }
     }
 
-    /** Brings back a driver that has moved before the lease. The connection must have no open transaction. */
-    void checkForHolder() throws SQLException {
+    /** Leaves a replica to which the driver switched before the lease. No transaction may be open. */
+    void ensurePrimary() throws SQLException {
         if (state == State.UNCHECKED) {
-            choose(false, true);
-            choose(true, true);
+            set(false, true);
+            set(true, true);
         }
     }
 
     private Optional<DriverSocket> socket() throws SQLException {
-        return JdbcSocket.of(JdbcConnections.unwrapPhysical(real));
+        return JdbcSocket.of(JdbcConnections.unwrapPhysical(delegate));
     }
 }

@@ -9,9 +9,9 @@ import reactor.core.CoreSubscriber;
 import reactor.core.publisher.Mono;
 
 /**
- * The order of the protocol's calls on one JDBC connection. One thread at a time runs them, and none starts inside
- * another. An application's thread that would only wait for them runs them itself, which saves two changes of
- * threads for each step. Otherwise a thread of the guard does. Thread-safe.
+ * A serial executor for the guard's own calls on one {@link JdbcSession}. Tasks run in order, and never inside each
+ * other. They run on a guard thread, unless an application thread would only wait for them: then that thread runs them,
+ * which saves two context switches for each step. Thread-safe.
  */
 final class StatementQueue implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
@@ -25,15 +25,18 @@ final class StatementQueue implements Executor {
     public void execute(Runnable task) {
         tasks.add(task);
         if (pending.getAndIncrement() == 0) {
-            JdbcCalls.THREADS.execute(() -> {
+            JdbcCalls.EXECUTOR.execute(() -> {
                 tasks.remove().run();
-                runRest();
+                drain();
             });
         }
     }
 
-    /** Lets the subscribing thread run the calls of a step, until the step ends or waits for something else. */
-    <T> Mono<T> onCaller(Mono<T> step) {
+    /**
+     * Lets the subscribing thread run the tasks that {@code step} submits, if the queue is idle, until it is empty
+     * again.
+     */
+    <T> Mono<T> runOnCaller(Mono<T> step) {
         return new Mono<>() {
             @Override
             public void subscribe(CoreSubscriber<? super T> actual) {
@@ -45,20 +48,20 @@ final class StatementQueue implements Executor {
                 try {
                     step.subscribe(actual);
                 } finally {
-                    runRest();
+                    drain();
                     caller = null;
                 }
             }
         };
     }
 
-    private void runRest() {
+    private void drain() {
         while (pending.decrementAndGet() > 0) {
             tasks.remove().run();
         }
     }
 
-    /** Tells whether no call is running or waiting. A caller that asks is between two of its calls. */
+    /** Returns whether no task is running or waiting. The thread inside {@link #runOnCaller} does not count itself. */
     boolean isEmpty() {
         return pending.get() == (Thread.currentThread() == caller ? 1 : 0);
     }

@@ -4,99 +4,107 @@ import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The connection of the work in a transaction of the guard. Each call that can send passes the gate. (E22) */
-final class WorkConnection extends ConnectionHandle {
+/**
+ * Handles the calls on the connection that {@link JdbcFencingGuard#write} passes to its callback, on the callback's
+ * threads. The guard owns that transaction, so {@code commit} and {@code rollback} are rejected, and {@code close} does
+ * nothing. The {@link RequestBarrier} rejects statements after the callback has returned. (E22)
+ */
+final class WorkConnection extends ConnectionProxy {
     private final JdbcSession session;
-    private final RequestBarrier gate;
+    private final RequestBarrier barrier;
     private final Object fence;
 
-    WorkConnection(Connection real, JdbcSession session, RequestBarrier gate, Object fence) {
-        super(real);
+    WorkConnection(Connection delegate, JdbcSession session, RequestBarrier barrier, Object fence) {
+        super(delegate);
         this.session = session;
-        this.gate = gate;
+        this.barrier = barrier;
         this.fence = fence;
     }
 
-    /** Admits a statement in its turn, because the one before it can have ended the transaction. */
     @Override
     @Nullable
-    Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Call<?> call) throws SQLException {
-        if (gate.isRevoked()) {
-            throw gate.late();
+    Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Invocation call)
+            throws SQLException {
+        if (barrier.isRevoked()) {
+            throw barrier.late();
         }
-        sql.forEach(gate::inspect);
+        sql.forEach(barrier::inspect);
         List<BoundLease> leases = ThreadLeases.fencedBy(fence);
-        gate.pendingCalls().setLeaseLostCheck(() -> leases.stream().anyMatch(BoundLease::isLost));
-        return StatementCancel.<@Nullable Object>atLoss(
-                leases,
-                session,
-                running,
-                () -> session.<@Nullable Object>locked(() -> {
-                    RequestBarrier.Request request = gate.admit(null);
-                    try {
-                        return threadWait.<@Nullable Object>during(() -> {
-                            threadWait.countIn(gate.pendingCalls());
-                            return call.run();
-                        });
-                    } finally {
-                        request.end();
-                    }
-                }));
+        barrier.pendingCalls().setLeaseLostCheck(() -> leases.stream().anyMatch(BoundLease::isLost));
+        Invocation admitted = () -> admitAndRun(call);
+        try (StatementCanceller canceller = StatementCanceller.of(leases, session, running)) {
+            return ThreadLeases.<@Nullable Object, SQLException>shielded(
+                    canceller, () -> session.<@Nullable Object>locked(admitted));
+        }
+    }
+
+    /**
+     * Runs a call if the barrier admits it. This needs the session's lock: the previous call may end the transaction.
+     */
+    private @Nullable Object admitAndRun(Invocation call) throws SQLException {
+        RequestBarrier.Request request = barrier.admit(null);
+        driverWait.enter();
+        try {
+            driverWait.register(barrier.pendingCalls());
+            return call.run();
+        } finally {
+            driverWait.exit();
+            request.end();
+        }
     }
 
     @Override
     @Nullable
-    Object join(UserStatement effect, Call<?> call) throws SQLException {
-        return pass(call);
-    }
-
-    @Override
-    @Nullable
-    Object ask(Call<?> call) throws SQLException {
-        return pass(call);
-    }
-
-    @Override
-    @Nullable
-    Object pass(Call<?> call) throws SQLException {
+    Object runInTransaction(UserStatement effect, Invocation call) throws SQLException {
         return execute(null, List.of(), false, call);
     }
 
     @Override
     @Nullable
-    Object control(String method, @Nullable Object argument, Call<?> call) throws SQLException {
+    Object run(CallKind kind, Invocation call) throws SQLException {
+        return execute(null, List.of(), false, call);
+    }
+
+    @Override
+    @Nullable
+    Object control(String method, @Nullable Object argument, Invocation call) throws SQLException {
         return switch (method) {
             case "close" -> null;
             case "getAutoCommit" -> false;
-            case "setReadOnly", "isReadOnly" -> pass(call);
+            case "setReadOnly", "isReadOnly" -> run(CallKind.PLAIN, call);
             default -> {
                 if (Boolean.FALSE.equals(argument)) { // auto-commit is off already
                     yield null;
                 }
-                throw gate.reject(method);
+                throw barrier.reject(method);
             }
         };
     }
 
-    /** The close of a stream reads its remaining rows. It can run beside another call, so it has a wait of its own. */
+    /**
+     * Closes a statement or result set, which may read the remaining rows. It can run concurrently with another call,
+     * so it has its own {@link DriverWait}.
+     */
     @Override
-    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
     @Nullable
-    Object closing(Call<?> call) throws SQLException {
-        ThreadWait own = new ThreadWait();
-        return own.<@Nullable Object>during(() -> {
-            if (!gate.isRevoked()) {
-                own.countIn(gate.pendingCalls());
+    Object closeResource(Invocation call) throws SQLException {
+        DriverWait wait = new DriverWait();
+        wait.enter();
+        try {
+            if (!barrier.isRevoked()) {
+                wait.register(barrier.pendingCalls());
             }
-            return super.closing(call);
-        });
+            return super.closeResource(call);
+        } finally {
+            wait.exit();
+        }
     }
 
     @Override

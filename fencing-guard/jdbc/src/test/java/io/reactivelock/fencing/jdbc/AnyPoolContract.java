@@ -25,7 +25,7 @@ abstract class AnyPoolContract {
     void sendsNothingMoreOnASeveredConnection(PooledDriver driver) throws SQLException {
         try (PoolOfOne pool = open(driver.connections());
                 Connection connection = pool.source().getConnection()) {
-            JdbcSession.ofCaller(driver.sessions(pool), connection).sever();
+            JdbcSession.ofCaller(driver.sessions(pool), connection).evict();
 
             // a driver with failover reports its reconnect once, and would run the second statement
             assertThatThrownBy(() -> PoolOfOne.ask(connection, "SELECT 1")).isInstanceOf(SQLException.class);

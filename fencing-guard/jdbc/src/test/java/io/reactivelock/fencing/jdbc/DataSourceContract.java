@@ -362,7 +362,7 @@ abstract class DataSourceContract {
 
             assertThatThrownBy(() -> CompletableFuture.runAsync(
                                     () -> new JdbcTemplate(fenced).update(Writer.sql(resource)),
-                                    HeldLock.propagating(JdbcCalls.THREADS))
+                                    HeldLock.propagating(JdbcCalls.EXECUTOR))
                             .get())
                     .hasStackTraceContaining("is stale");
             assertThatThrownBy(() -> Threads.PLATFORM

@@ -25,7 +25,7 @@ abstract class EvictionContract extends AnyPoolContract {
             try (Connection connection = pool.source().getConnection()) {
                 connection.setAutoCommit(false);
                 severed = driver.sessionOf(connection);
-                JdbcSession.ofCaller(driver.sessions(pool), connection).sever();
+                JdbcSession.ofCaller(driver.sessions(pool), connection).evict();
             }
 
             assertThat(driver.sessionOf(pool)).isNotEqualTo(severed);
@@ -57,7 +57,7 @@ abstract class EvictionContract extends AnyPoolContract {
             driver.database().awaitEnded(ended);
             assertThatThrownBy(() -> driver.sessionOf(connection)).isInstanceOf(SQLException.class);
 
-            session.sever();
+            session.evict();
             connection.close();
 
             assertThat(driver.sessionOf(pool)).isNotEqualTo(ended);
@@ -74,7 +74,7 @@ abstract class EvictionContract extends AnyPoolContract {
                 late = JdbcSession.ofCaller(driver.sessions(pool), connection);
             }
 
-            late.sever();
+            late.evict();
 
             assertThat(driver.sessionOf(pool)).isEqualTo(id);
         }

@@ -57,8 +57,7 @@ final class JdbcSubject implements GuardSubject {
         this.connections = connections;
         this.hikari = hikari;
         this.guard = JdbcFencingGuard.create((DataSource) watched(DataSource.class, hikari), options);
-        Database known =
-                guard.lazyDatabase().of(database instanceof MySqlGuardDatabase ? Product.MYSQL : Product.POSTGRESQL);
+        FencedDatabase known = guard.lazyDatabase().select(database instanceof MySqlGuardDatabase);
         this.pool = known.pool();
         this.protocol = known.guard();
     }
@@ -140,7 +139,7 @@ final class JdbcSubject implements GuardSubject {
     }
 
     private static <T> Function<JdbcSession, Mono<T>> lending(Function<GuardSession, Mono<T>> work) {
-        return session -> work.apply(new Session(session.lent(), session, true));
+        return session -> work.apply(new Session(session.workConnection(), session, true));
     }
 
     @Override
@@ -203,7 +202,7 @@ final class JdbcSubject implements GuardSubject {
     }
 
     private Mono<GuardSession> session(DataSource source) {
-        return JdbcCalls.on(JdbcCalls.THREADS, () -> {
+        return JdbcCalls.on(JdbcCalls.EXECUTOR, () -> {
             Connection connection = source.getConnection();
             return new Session(connection, JdbcSession.ofCaller(pool, connection), false);
         });
@@ -263,12 +262,12 @@ final class JdbcSubject implements GuardSubject {
             if (!isLent) {
                 return Mono.defer(() -> {
                     CompletableFuture<T> value = new CompletableFuture<>();
-                    return wire.inTurn(() -> value.complete(call.run())).then(Mono.fromFuture(value));
+                    return wire.enqueue(() -> value.complete(call.run())).then(Mono.fromFuture(value));
                 });
             }
             return Mono.defer(() -> {
                 CompletableFuture<Void> sent = new CompletableFuture<>();
-                Mono<T> result = JdbcCalls.on(JdbcCalls.THREADS, () -> {
+                Mono<T> result = JdbcCalls.on(JdbcCalls.EXECUTOR, () -> {
                             SENT.set(sent);
                             try {
                                 return call.run();

@@ -105,7 +105,7 @@ class PgDriverTest {
         try (Connection connection = connections("autosave=always").getConnection()) {
             connection.setAutoCommit(false);
 
-            assertThatThrownBy(() -> Statements.send(connection, Sql.of("SELECT 1 / 0"), false))
+            assertThatThrownBy(() -> GuardSqlExecutor.send(connection, Sql.of("SELECT 1 / 0"), false))
                     .isInstanceOf(SQLException.class);
 
             assertThat(connection.unwrap(PGConnection.class).getAutosave()).isEqualTo(AutoSave.ALWAYS);
@@ -120,8 +120,8 @@ class PgDriverTest {
             Sql plain = Sql.of("SELECT generate_series(1, 2); COMMIT");
             Sql bound = new Sql("SELECT generate_series(1, $1); COMMIT", List.of(3), false);
 
-            assertThat(Statements.send(connection, plain, false).rows()).hasSize(2);
-            assertThat(Statements.send(connection, bound, false).rows()).hasSize(3);
+            assertThat(GuardSqlExecutor.send(connection, plain, false).rows()).hasSize(2);
+            assertThat(GuardSqlExecutor.send(connection, bound, false).rows()).hasSize(3);
         }
     }
 
@@ -129,7 +129,7 @@ class PgDriverTest {
     void knowsTheProcessOfItsSession() throws SQLException {
         DriverManagerDataSource source = connections("");
         try (Connection connection = source.getConnection()) {
-            JdbcPool pool = new JdbcPool(source, false, FencingGuardOptions.defaults(), JdbcCalls.THREADS);
+            JdbcPool pool = new JdbcPool(source, false, FencingGuardOptions.defaults(), JdbcCalls.EXECUTOR);
 
             assertThat(JdbcSession.ofCaller(pool, connection).handshakeSessionId())
                     .isEqualTo(Long.parseLong(PoolOfOne.ask(connection, "SELECT pg_backend_pid()")));

@@ -1,12 +1,10 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
 import java.sql.BatchUpdateException;
-import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -16,49 +14,51 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Keeps the guard's step after a statement from disturbing that statement's result: it lets rows stream, and saves the
- * warnings and counts that the step replaces. One instance serves a {@link FencedConnection}, in its turn.
+ * Keeps a statement's result intact when the guard has to send SQL right after it, such as the commit of a statement in
+ * auto-commit mode. It postpones that step while rows are streaming, and saves the MySQL warnings and row count that
+ * the step overwrites. Each {@link FencedConnection} has one instance, which its lock guards.
  */
-final class Results {
+final class ResultPreserver {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
 
-    /** The fetch size with which Connector/J streams a result. It refuses all other statements meanwhile. */
+    /**
+     * The fetch size with which Connector/J (as of 9.7) streams a result. It rejects all other statements meanwhile.
+     */
     private static final int EXCLUSIVE_STREAM = Integer.MIN_VALUE;
 
-    /** The SQLSTATE of that refusal, which has no number because it is not the server's. */
-    private static final String MISUSE = "S1000";
+    /** The SQLSTATE of that rejection. Its error code is 0, because it does not come from the server. */
+    private static final String STREAMING_STATE = "S1000";
 
-    private final Connection real;
-    private final SessionState notes;
-    private @Nullable Diagnostics kept;
+    private final Checkout checkout;
+    private @Nullable MySqlDiagnostics diagnostics;
 
     /** A statement under a lease whose rows the application is still reading from the server. */
     private @Nullable Statement streaming;
 
     /** The fetch size with which that statement was sent. The application may have changed it since. */
-    private int streamSize;
+    private int streamFetchSize;
 
     /** The effects of that statement, if it was sent in auto-commit and the guard has yet to commit it. */
     private @Nullable UserStatement uncommitted;
 
-    Results(Connection real, SessionState notes) {
-        this.real = real;
-        this.notes = notes;
+    ResultPreserver(Checkout checkout) {
+        this.checkout = checkout;
     }
 
     /**
-     * Returns the error with which the driver refuses all statements during a stream, or null if it does not. For a
-     * statement of the guard, that error would look like a lost connection.
+     * Returns Connector/J's error if an open streaming result blocks the connection, or else null. It probes with
+     * {@code DO 0}, because the guard would mistake that error on its own SQL for a lost connection.
      *
-     * @param next the statement that is about to run. The driver lets it end its own stream, so that happens here
+     * @param next the statement that is about to run. If it owns the stream, the stream is ended, as the driver would
+     *     do
      */
     @Nullable
-    SQLException refusalDuringStream(@Nullable Statement next) throws SQLException {
-        if (streaming != null && streamSize == EXCLUSIVE_STREAM && !streaming.isClosed()) {
-            try (Statement probe = real.createStatement()) {
+    SQLException streamingError(@Nullable Statement next) throws SQLException {
+        if (streaming != null && streamFetchSize == EXCLUSIVE_STREAM && !streaming.isClosed()) {
+            try (Statement probe = checkout.delegate().createStatement()) {
                 probe.execute("DO 0");
             } catch (SQLException e) {
-                if (!MISUSE.equals(e.getSQLState()) || e.getErrorCode() != 0) {
+                if (!STREAMING_STATE.equals(e.getSQLState()) || e.getErrorCode() != 0) {
                     throw e;
                 }
                 if (next == null || next != streaming) {
@@ -70,52 +70,50 @@ final class Results {
         return null;
     }
 
-    /** Notes a statement that needs no step after it. */
-    void sentWithoutStepAfter(@Nullable Statement running) throws SQLException {
-        streamSize = running == null ? 0 : running.getFetchSize();
-        streaming = streamSize == EXCLUSIVE_STREAM ? running : null;
+    /** Records whether a statement that needs no step after it has opened a streaming result. */
+    void trackStream(@Nullable Statement running) throws SQLException {
+        streamFetchSize = running == null ? 0 : running.getFetchSize();
+        streaming = streamFetchSize == EXCLUSIVE_STREAM ? running : null;
     }
 
     /**
-     * Sends a statement, and takes the guard's step after it. On MySQL, a query that streams is committed at its last
-     * row. Any other result is read before the commit, as PostgreSQL's driver does in auto-commit anyway.
+     * Sends a statement, and runs the guard's step after it. On MySQL, a streaming query is committed after its last
+     * row. Any other result is read completely first, as pgjdbc does in auto-commit mode anyway.
      */
     @Nullable
     Object sendWithStepAfter(
-            FencedTransaction own,
+            FencedTransaction transaction,
             @Nullable Statement running,
             UserStatement statement,
-            boolean isAutoCommitStatement,
-            Call<?> call)
+            boolean isAutoCommit,
+            Invocation call)
             throws SQLException {
         int fetchSize = running == null || running.isClosed() ? 0 : running.getFetchSize();
         boolean streams = fetchSize != 0
-                && isAutoCommitStatement
-                && !own.isOnPostgres()
+                && isAutoCommit
+                && !checkout.isPostgres()
                 && statement.weight() == StatementKind.QUERY
                 && !statement.isSeveral();
+        Invocation send =
+                running == null || streams || fetchSize == 0 ? call : withoutStreaming(running, fetchSize, call);
         Object result;
         try {
-            result = own.send(
-                    running,
-                    statement,
-                    running == null || streams || fetchSize == 0 ? call : whole(running, fetchSize, call));
+            result = transaction.send(running, statement, send);
         } catch (SQLException | RuntimeException e) {
-            after(own, running, statement, e);
+            runStepAfter(transaction, running, statement, e);
             throw e;
         }
         if (streams && (result instanceof ResultSet || Boolean.TRUE.equals(result))) {
             streaming = running;
-            streamSize = fetchSize;
+            streamFetchSize = fetchSize;
             uncommitted = statement;
         } else {
-            after(own, running, statement, null);
+            runStepAfter(transaction, running, statement, null);
         }
         return result;
     }
 
-    @SuppressWarnings("NullAway") // it does not read the type argument that lets a call return null
-    private static Call<?> whole(Statement running, int fetchSize, Call<?> call) {
+    private static Invocation withoutStreaming(Statement running, int fetchSize, Invocation call) {
         return () -> {
             running.setFetchSize(0);
             try {
@@ -126,7 +124,9 @@ final class Results {
         };
     }
 
-    /** Connector/J 8 refuses a fetch size above the limit of rows, but accepts both if the limit comes second. */
+    /**
+     * Restores the fetch size. Connector/J 8 rejects one above {@code maxRows}, unless {@code maxRows} is set second.
+     */
     private static void restoreFetchSize(Statement running, int fetchSize) throws SQLException {
         int limit = running.getMaxRows();
         if (limit > 0 && limit < fetchSize) {
@@ -138,22 +138,32 @@ final class Results {
         }
     }
 
-    /** A refused commit outranks the statement's own error, because the counts of a failed batch would be untrue. */
-    void after(FencedTransaction own, @Nullable Statement running, UserStatement statement, @Nullable Exception failure)
+    /**
+     * Saves the statement's diagnostics, and runs the guard's step after it. If both have failed, the statement's error
+     * wins, except for a batch, whose update counts would be wrong after a rejected commit.
+     *
+     * @param failure the statement's error, which the caller rethrows, or null
+     */
+    void runStepAfter(
+            FencedTransaction transaction,
+            @Nullable Statement running,
+            UserStatement statement,
+            @Nullable Exception failure)
             throws SQLException {
         try {
-            kept = running == null || own.isOnPostgres() || own.hasEvicted() || running.isClosed()
-                    ? null
-                    : Diagnostics.of(real, running);
+            boolean canSave = !checkout.isPostgres() && !transaction.protocol().isUnusable();
+            diagnostics = running != null && canSave && !running.isClosed()
+                    ? new MySqlDiagnostics(checkout.delegate(), running)
+                    : null;
         } catch (SQLException e) {
-            kept = null;
+            diagnostics = null;
             LOG.debug("Could not read the warnings of a statement; its commit reports a lost connection", e);
         }
-        if (kept != null && kept.ofStatement() != null) {
-            notes.loseCounts(); // MariaDB's driver hands out each warning only once
+        if (diagnostics != null && diagnostics.hasWarnings()) {
+            checkout.sessionState().loseCounts(); // MariaDB Connector/J returns each warning only once
         }
         try {
-            own.after(statement, failure != null);
+            transaction.after(statement, failure != null);
         } catch (SQLException | RuntimeException e) {
             if (failure instanceof BatchUpdateException batch && hasRolledBack(e)) {
                 throw withoutCounts(batch, e);
@@ -166,7 +176,9 @@ final class Results {
     }
 
     private static boolean hasRolledBack(Exception error) {
-        return error instanceof FencingGuardException refusal && refusal.isTransient() && !refusal.isOutcomeUnknown();
+        return error instanceof FencingGuardException rejection
+                && rejection.isTransient()
+                && !rejection.isOutcomeUnknown();
     }
 
     /** Keeps the driver's error, by which a framework recognises a deadlock, and marks each statement as failed. */
@@ -180,30 +192,31 @@ final class Results {
         return failed;
     }
 
-    /** Returns the diagnostics of the last statement, if the guard's step has replaced them on the server. */
+    /** Returns the diagnostics that were saved before the guard's last step, or null. */
     @Nullable
-    Diagnostics replaced() {
-        return notes.hasLostCounts() ? kept : null;
+    MySqlDiagnostics diagnostics() {
+        return diagnostics;
     }
 
     boolean isStreaming(Statement statement) {
         return statement == streaming;
     }
 
-    void closeStream() throws SQLException {
+    void closeStream(@Nullable FencedTransaction open) throws SQLException {
         if (streaming != null) {
             streaming.close();
         }
+        endStream(open);
     }
 
-    /** Forgets the stream, and takes the step that has waited for its end. */
+    /** Forgets the streaming statement, and runs its postponed commit, if there is one. */
     void endStream(@Nullable FencedTransaction open) throws SQLException {
         Statement running = streaming;
         UserStatement statement = uncommitted;
         streaming = null;
         uncommitted = null;
         if (statement != null && open != null) {
-            after(open, running, statement, null);
+            runStepAfter(open, running, statement, null);
         }
     }
 }

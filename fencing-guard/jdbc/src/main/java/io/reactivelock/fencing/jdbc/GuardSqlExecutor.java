@@ -17,11 +17,14 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Sends a statement of the protocol, and reads its whole reply. */
-final class Statements {
+/**
+ * Executes the guard's own SQL over JDBC, and reads all rows, the update count and PostgreSQL's notices into a
+ * {@link Reply}. It blocks. {@link JdbcSession} calls it under the session's lock.
+ */
+final class GuardSqlExecutor {
     private static final Pattern NUMBERED = Pattern.compile("\\$(\\d++)");
 
-    private Statements() {}
+    private GuardSqlExecutor() {}
 
     static Reply send(Connection connection, Sql sql, boolean isMySql) throws SQLException {
         return isMySql
@@ -29,7 +32,7 @@ final class Statements {
                 : new PgDriver(connection).withoutAutosave(() -> run(connection, sql, false));
     }
 
-    /** The application's default fetch size would leave a cursor open, and put off the end of the statement. */
+    /** Executes with fetch size 0, because the application's default would leave a cursor open and delay completion. */
     private static Reply run(Connection connection, Sql sql, boolean isMySql) throws SQLException {
         if (sql.values().isEmpty()) {
             try (Statement statement = connection.createStatement()) {
@@ -38,28 +41,39 @@ final class Statements {
                 return read(statement, statement.execute(sql.text()), isMySql);
             }
         }
-        Marked marked = isMySql ? null : Marked.of(sql);
-        try (PreparedStatement statement = connection.prepareStatement(marked == null ? sql.text() : marked.text())) {
-            int count = marked == null ? sql.values().size() : marked.indexes().size();
+        PositionalSql positional = isMySql ? null : PositionalSql.of(sql);
+        try (PreparedStatement statement =
+                connection.prepareStatement(positional == null ? sql.text() : positional.text())) {
+            int count = positional == null
+                    ? sql.values().size()
+                    : positional.indexes().size();
             for (int i = 0; i < count; i++) {
                 statement.setObject(
                         i + 1,
-                        sql.values().get(marked == null ? i : marked.indexes().get(i)));
+                        sql.values()
+                                .get(
+                                        positional == null
+                                                ? i
+                                                : positional.indexes().get(i)));
             }
             statement.setFetchSize(0);
             return read(statement, statement.execute(), isMySql);
         }
     }
 
-    /** A text with JDBC's markers for PostgreSQL's numbered parameters, which can repeat, and the value of each marker. */
-    private record Marked(String text, List<Integer> indexes) {
-        private static final TextCache<Marked> OF_GUARD = new TextCache<>(text -> of(text, Integer.MAX_VALUE));
+    /**
+     * SQL in which PostgreSQL's {@code $1} parameters are replaced by JDBC's {@code ?}.
+     *
+     * @param indexes the index of the value for each {@code ?}, because a numbered parameter can occur more than once
+     */
+    private record PositionalSql(String text, List<Integer> indexes) {
+        private static final TextCache<PositionalSql> CACHE = new TextCache<>(text -> of(text, Integer.MAX_VALUE));
 
-        static Marked of(Sql sql) {
-            return sql.isOfUser() ? of(sql.text(), sql.values().size()) : OF_GUARD.of(sql.text());
+        static PositionalSql of(Sql sql) {
+            return sql.isOfUser() ? of(sql.text(), sql.values().size()) : CACHE.of(sql.text());
         }
 
-        private static Marked of(String numbered, int values) {
+        private static PositionalSql of(String numbered, int values) {
             List<Integer> indexes = new ArrayList<>();
             String text = NUMBERED.matcher(numbered).replaceAll(parameter -> {
                 int number = Integer.parseInt(parameter.group(1));
@@ -69,7 +83,7 @@ final class Statements {
                 indexes.add(number - 1);
                 return "?";
             });
-            return new Marked(text, List.copyOf(indexes));
+            return new PositionalSql(text, List.copyOf(indexes));
         }
     }
 
@@ -89,7 +103,7 @@ final class Statements {
         return new Reply(rows, count, notices);
     }
 
-    /** A text in a binary character set arrives as bytes. */
+    /** Appends the current result's rows, and returns their number. Strings in a binary character set are decoded. */
     private static int addRows(Statement statement, List<List<@Nullable Object>> rows) throws SQLException {
         int before = rows.size();
         try (ResultSet result = statement.getResultSet()) {

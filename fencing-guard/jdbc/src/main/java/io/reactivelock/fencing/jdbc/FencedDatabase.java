@@ -14,7 +14,6 @@ import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.liveness.DeadConnectionDetector;
 import io.reactivelock.fencing.internal.session.PendingCalls;
-import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -23,27 +22,27 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
-/** The protocol on one pool, and the choice of the tokens that must still advance there. Thread-safe. */
-final class Database {
-    private final Product product;
+/**
+ * What all connections of one {@link JdbcFencingGuard} share: the driver-independent {@link SqlGuard}, the
+ * dead-connection detector, and the record of advanced tokens, which lets a lease advance its fence only once. That
+ * record is kept for each {@linkplain JdbcPool#address address}, because a router has several databases.
+ * {@link LazyDatabase} creates it. Thread-safe.
+ */
+final class FencedDatabase {
+
     private final JdbcPool pool;
     private final FencedLeases<JdbcSession> fenced = new FencedLeases<>();
     private final AdvanceRegistry<?> advances = fenced.advances();
     private final DeadConnectionDetector detector;
     private final SqlGuard<JdbcSession> guard;
 
-    Database(Product product, JdbcPool pool) {
-        this.product = product;
+    FencedDatabase(JdbcPool pool) {
         this.pool = pool;
         AdvanceRegistry.addPool(pool.source());
         fenced.use();
         CallRunner<JdbcSession> runner = new CallRunner<>(pool, pool.options(), fenced);
         this.detector = runner.detector();
         this.guard = new SqlGuard<>(pool.source(), runner, LeaseLookup.IN_CONTEXT);
-    }
-
-    Product product() {
-        return product;
     }
 
     JdbcPool pool() {
@@ -58,52 +57,59 @@ final class Database {
         return detector;
     }
 
-    /** Returns the pending calls of an application's connection, for a call under some leases. */
-    PendingCalls pendingCalls(Connection real, SessionState notes, List<BoundLease> leases) throws SQLException {
-        PendingCalls pendingCalls = notes.pendingCalls();
+    /** Registers the application's current call for dead-connection detection, which acts sooner after a lost lease. */
+    void monitor(Checkout checkout, List<BoundLease> leases) throws SQLException {
+        SessionState sessionState = checkout.sessionState();
+        PendingCalls pendingCalls = sessionState.pendingCalls();
         if (pendingCalls == null) {
-            pendingCalls = notes.keep(detector.on(JdbcSession.ofCaller(pool, real)));
+            pendingCalls = sessionState.keep(detector.on(JdbcSession.ofCaller(pool, checkout.delegate())));
         }
         pendingCalls.setLeaseLostCheck(() -> leases.stream().anyMatch(BoundLease::isLost));
-        return pendingCalls;
+        checkout.driverWait().register(pendingCalls);
     }
 
-    ApplicationTransaction<JdbcSession> transaction(JdbcSession session, List<BoundLease> leases, SessionState notes) {
+    /** Creates the driver-independent part of a transaction under the leases. It sends nothing. */
+    ApplicationTransaction<JdbcSession> transaction(
+            JdbcSession session, List<BoundLease> leases, SessionState sessionState) {
         for (BoundLease bound : leases) {
             guard.fenced(bound.lease().name(), bound.lease().token());
         }
         FencedLeases.Chain<JdbcSession> chain = fenced.in(ThreadLeases.context(leases));
         if (chain == null) {
-            throw FencedTransaction.refusal(
+            throw FencedTransaction.rejection(
                     leases, "its token names no lock, so no fence can check it; use the lease of a LockClient");
         }
-        return chain.on(session, notes);
+        return chain.on(session, sessionState);
     }
 
-    /** Tells whether a write of the guard can skip the advance, which the grant of a thread's lease may have made. */
+    /** Returns whether {@link JdbcFencingGuard#write} can skip the advance, because it has already happened. */
     boolean hasAdvanced(String resource, FencingToken token, List<BoundLease> leases) {
-        String place = pool.ownPlace();
-        return hasAdvanced(place, resource, token)
+        String address = pool.lastAddress();
+        return hasAdvanced(address, resource, token)
                 || leases.stream()
                         .map(BoundLease::lease)
                         .anyMatch(lease -> lease.name().equals(resource)
                                 && lease.token().equals(token)
-                                && hasAdvancedInWholePool(place, lease));
+                                && hasAdvancedInWholePool(address, lease));
     }
 
-    private boolean hasAdvanced(String place, String resource, FencingToken token) {
-        return resource.equals(token.lock()) && advances.hasAdvanced(token, place);
+    private boolean hasAdvanced(String address, String resource, FencingToken token) {
+        return resource.equals(token.lock()) && advances.hasAdvanced(token, address);
     }
 
-    private boolean hasAdvancedInWholePool(String place, Lease lease) {
-        return place.isEmpty() && lease.hasAdvanced(pool.source());
+    /**
+     * Returns whether acquiring the lease has advanced its fence. This counts only for a pool with a single address.
+     */
+    private boolean hasAdvancedInWholePool(String address, Lease lease) {
+        return address.isEmpty() && lease.hasAdvanced(pool.source());
     }
 
-    SortedMap<String, FencingToken> toAdvance(String place, List<BoundLease> leases) {
+    /** Returns the tokens, by lock name, whose fences have not yet been advanced at the address. */
+    SortedMap<String, FencingToken> tokensToAdvance(String address, List<BoundLease> leases) {
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
         for (BoundLease bound : leases) {
             Lease lease = bound.lease();
-            if (!hasAdvancedInWholePool(place, lease) && !hasAdvanced(place, lease.name(), lease.token())) {
+            if (!hasAdvancedInWholePool(address, lease) && !hasAdvanced(address, lease.name(), lease.token())) {
                 AdvanceRegistry.noteGrant(lease);
                 tokens.put(lease.name(), lease.token());
             }
@@ -111,15 +117,19 @@ final class Database {
         return tokens;
     }
 
-    /** Records the outcome of an advance on a connection of the guard. */
-    Mono<Void> advancing(Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
-        return advancing(pool::ownPlace, tokens, leases, advance);
+    /** Records the outcome of an advance that ran on a connection that the guard borrowed itself. */
+    Mono<Void> recordAdvance(Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
+        return recordAdvance(pool::lastAddress, tokens, leases, advance);
     }
 
-    /** Records the outcome of an advance. The work has begun, so only the next acquire can act on a rejection. */
-    Mono<Void> advancing(
-            Supplier<String> place, Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
-        return advance.doOnSuccess(done -> tokens.values().forEach(token -> advances.noteAdvanced(token, place.get())))
+    /**
+     * Records the tokens as advanced if {@code advance} succeeds. If a token is stale, its lease is told the highest
+     * token, so that the next acquire can get a higher one.
+     */
+    Mono<Void> recordAdvance(
+            Supplier<String> address, Map<String, FencingToken> tokens, List<BoundLease> leases, Mono<Void> advance) {
+        return advance.doOnSuccess(
+                        done -> tokens.values().forEach(token -> advances.noteAdvanced(token, address.get())))
                 .doOnError(
                         StaleTokenException.class,
                         stale -> leases.stream()

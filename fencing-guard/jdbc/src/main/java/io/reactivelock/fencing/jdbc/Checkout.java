@@ -1,0 +1,65 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.sql.internal.MySqlSessions;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.SortedMap;
+
+/**
+ * One connection that the application has borrowed, with the helpers that live until it is closed.
+ * {@link FencedConnection} creates it, and shares it with the classes that run its statements and transactions.
+ *
+ * @param delegate the pool's connection, without the guard's proxy
+ */
+record Checkout(
+        Connection delegate,
+        LazyDatabase lazyDatabase,
+        ConnectionLeases leases,
+        SessionState sessionState,
+        DriverWait driverWait,
+        ReadOnlyMode readOnly) {
+
+    /** Returns the database. It throws for an unsupported product, so a call without a lease must not use it. */
+    FencedDatabase database() throws SQLException {
+        return lazyDatabase.of(delegate);
+    }
+
+    boolean isPostgres() throws SQLException {
+        return !database().pool().isMySql();
+    }
+
+    /** Returns whether pgjdbc reports an open transaction. On MySQL, the advance detects one on the server instead. */
+    boolean isInPostgresTransaction() throws SQLException {
+        return isPostgres() && new PgDriver(delegate).isInTransaction();
+    }
+
+    /** Asks MySQL whether a transaction is open, by running statements that fail inside one. */
+    boolean isInMySqlTransaction() throws SQLException {
+        try (Statement probe = delegate.createStatement()) {
+            for (String sql : MySqlSessions.REQUIRE_NO_TRANSACTION) {
+                probe.execute(sql);
+            }
+            return false;
+        } catch (SQLException e) {
+            if (e.getErrorCode() != MySqlSessions.TRANSACTION_IN_PROGRESS) {
+                throw e;
+            }
+            return true;
+        }
+    }
+
+    /** Returns the application's read-only mode without a round trip, which Connector/J's own getter would need. */
+    boolean isReadOnly() throws SQLException {
+        return isPostgres() ? delegate.isReadOnly() : readOnly.isRequested();
+    }
+
+    /** Returns the tokens, by lock name, whose fences have not yet been advanced in this connection's database. */
+    SortedMap<String, FencingToken> tokensToAdvance(List<BoundLease> held) throws SQLException {
+        return database().tokensToAdvance(database().pool().address(delegate), held);
+    }
+}

@@ -1,0 +1,356 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.StatementText;
+import io.reactivelock.fencing.internal.text.UserStatement;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Owns the transaction state of one {@link FencedConnection}, and implements {@code commit}, {@code rollback} and
+ * {@code setAutoCommit} on it. The connection's lock guards the state.
+ *
+ * <pre>
+ * open transaction  begun by                               how it is known     commit under a lease
+ * ----------------  -------------------------------------  ------------------  ---------------------
+ * fenced            a statement under a lease              current             checked
+ * unfenced          a statement without a lease            unfenced            adopted, then checked
+ * unseen            the driver, as for metadata or a COPY  from the driver     adopted, then checked
+ * </pre>
+ *
+ * <p>{@link FencedTransaction} sends the guard's SQL for a fenced transaction, and reports each change to this class.
+ */
+final class TransactionController {
+    /** Whether statements without a lease have left a transaction open. */
+    private enum Unfenced {
+        NONE,
+        /** A script or procedure may have begun one. The first call under a lease finds out. */
+        POSSIBLE,
+        OPEN
+    }
+
+    /** The first keywords of the statements that neither begin nor end a transaction in auto-commit mode. */
+    private static final Set<String> PLAIN_VERBS =
+            Set.of("select", "with", "values", "insert", "update", "delete", "replace", "show", "set", "use");
+
+    private final Checkout checkout;
+    private final Connection delegate;
+
+    private @Nullable FencedTransaction current;
+    private boolean hasWritten;
+
+    /** The application's auto-commit mode while the guard has turned the driver's off. A guard thread may set it. */
+    private volatile @Nullable Boolean savedAutoCommit;
+
+    private Unfenced unfenced = Unfenced.NONE;
+
+    /** A {@link KnownTurns#moment} before the unfenced transaction's first statement, and so before its snapshot. */
+    private long unfencedSince = KnownTurns.moment();
+
+    private boolean isEvicted;
+
+    /** Whether the application's last {@code setAutoCommit(true)} failed, because its implicit commit was rejected. */
+    private boolean restoresAutoCommitOnClose;
+
+    /** Whether a stale holder's statement was rejected. It may have been the one that resets the session. */
+    private boolean evictsOnClose;
+
+    TransactionController(Checkout checkout) {
+        this.checkout = checkout;
+        this.delegate = checkout.delegate();
+    }
+
+    /** Returns the open fenced transaction, or null. */
+    @Nullable
+    FencedTransaction current() {
+        return current;
+    }
+
+    /**
+     * Begins the fenced transaction for a statement, or adopts the transaction that is open on the server.
+     *
+     * @throws FencingException if a lease has ended, or if the open transaction began before the lock was acquired
+     */
+    FencedTransaction begin(List<BoundLease> leases, UserStatement statement, boolean isAutoCommit)
+            throws SQLException {
+        ConnectionLeases.requireHeld(leases);
+        boolean isOpenOnServer = checkout.isInPostgresTransaction();
+        boolean isUnfenced = hasUnfencedTransaction();
+        // A fenced nested call may join the transaction of an unfenced outer call, which already held the lock.
+        boolean joins = isUnfenced
+                && !isAutoCommit
+                && leases.stream().allMatch(bound -> bound.lease().isReentry());
+        if (!joins
+                && (isUnfenced
+                        || (isOpenOnServer && !checkout.tokensToAdvance(leases).isEmpty()))) {
+            throw FencedTransaction.beganBeforeLock(leases);
+        }
+        if (!isOpenOnServer && !joins) {
+            checkout.readOnly().ensurePrimary();
+        }
+        FencedTransaction next = new FencedTransaction(this, checkout, leases);
+        next.protocol().requireCheckable(statement, isAutoCommit);
+        attach(next);
+        if (isOpenOnServer || joins) {
+            unfenced = Unfenced.NONE;
+            next.adopt(unfencedSince);
+        } else if (isAutoCommit) {
+            next.openForAutoCommit(statement, () -> {
+                savedAutoCommit = true;
+                delegate.setAutoCommit(false);
+            });
+        } else {
+            // pgjdbc sends its own BEGIN READ ONLY, and SET TRANSACTION must precede the entry check.
+            boolean isReadOnly = checkout.isReadOnly();
+            next.open(statement.needsEntry(isReadOnly)
+                    && !(checkout.isPostgres() && (isReadOnly || statement.has(StatementKind.MODE))));
+        }
+        return next;
+    }
+
+    /**
+     * Advances the fences of the current leases, unless a transaction is open.
+     *
+     * @param evenInAutoCommit whether to advance in auto-commit mode too
+     * @return the finished transaction that ran the advance, or null if there was none
+     */
+    @Nullable
+    FencedTransaction advanceIfIdle(boolean evenInAutoCommit) throws SQLException {
+        List<BoundLease> leases = checkout.leases().current();
+        if (current != null
+                || !checkout.leases().isActive(leases)
+                || (delegate.getAutoCommit()
+                        && (!evenInAutoCommit
+                                || checkout.tokensToAdvance(leases).isEmpty()))
+                || checkout.isInPostgresTransaction()
+                || hasUnfencedTransaction()) {
+            return null;
+        }
+        ConnectionLeases.requireHeld(leases);
+        checkout.readOnly().ensurePrimary();
+        FencedTransaction advance = attach(new FencedTransaction(this, checkout, leases));
+        advance.open(false);
+        advance.finish();
+        return advance;
+    }
+
+    private FencedTransaction attach(FencedTransaction next) {
+        hasWritten = false;
+        savedAutoCommit = null;
+        current = next;
+        return next;
+    }
+
+    /** Forgets the fenced transaction. Returns the auto-commit mode to restore, or null if the driver still has it. */
+    @Nullable
+    Boolean detach() {
+        current = null;
+        return savedAutoCommit;
+    }
+
+    void recordStatement(UserStatement statement) {
+        hasWritten |= statement.weight().compareTo(StatementKind.WRITE) >= 0;
+    }
+
+    /** Tells the leases that a write was committed under them, if the fenced transaction had one. */
+    void recordCommit(List<BoundLease> leases) {
+        if (hasWritten) {
+            leases.forEach(BoundLease::committed);
+        }
+    }
+
+    /** Schedules an eviction if a rejected statement came from a stale holder, and returns the rejection. */
+    FencingException recordRejection(FencingException rejection, List<BoundLease> leases) {
+        evictsOnClose |=
+                rejection instanceof StaleTokenException || !leases.stream().allMatch(BoundLease::isHeld);
+        return rejection;
+    }
+
+    void markEvicted() {
+        isEvicted = true;
+    }
+
+    /** Ends the fenced transaction if PostgreSQL already has, as after a rollback through an unwrapped connection. */
+    void syncWithDriver() throws SQLException {
+        if (current != null && checkout.isPostgres() && !delegate.isClosed() && !checkout.isInPostgresTransaction()) {
+            current.rollBack();
+        }
+    }
+
+    /** Tracks SQL that runs without a lease. It sends nothing, because such code must not notice the guard. */
+    void beforeUnfencedSql(List<String> statements) throws SQLException {
+        if (unfenced == Unfenced.NONE) {
+            unfencedSince = KnownTurns.moment();
+        }
+        for (String sql : statements) {
+            int semicolon = sql.indexOf(';');
+            boolean isSingle = semicolon < 0 || sql.substring(semicolon + 1).isBlank();
+            String verb = isSingle ? StatementText.verb(sql) : "";
+            if (verb.equals("commit") || verb.equals("rollback")) {
+                boolean mayStayOpen = !StatementText.endsTransaction(sql)
+                        || sql.toLowerCase(Locale.ROOT).contains("chain");
+                unfenced = mayStayOpen ? Unfenced.POSSIBLE : Unfenced.NONE;
+            } else if (!delegate.getAutoCommit()) {
+                unfenced = Unfenced.OPEN;
+            } else if (!PLAIN_VERBS.contains(verb)) {
+                unfenced = Unfenced.POSSIBLE;
+            }
+        }
+    }
+
+    /** Returns whether SQL without a lease has left a transaction open. On MySQL, this may query the server. */
+    boolean hasUnfencedTransaction() throws SQLException {
+        if (checkout.isPostgres() && unfenced != Unfenced.NONE) {
+            unfenced = checkout.isInPostgresTransaction() ? Unfenced.OPEN : Unfenced.NONE;
+        } else if (unfenced == Unfenced.POSSIBLE) {
+            unfenced = checkout.isInMySqlTransaction() ? Unfenced.OPEN : Unfenced.NONE;
+        }
+        return unfenced == Unfenced.OPEN;
+    }
+
+    /** Returns whether a lock holder may have an unfenced or unseen transaction. */
+    private boolean hasUncheckedTransaction() throws SQLException {
+        if (!checkout.leases().isActive() || delegate.isClosed()) {
+            return false;
+        }
+        return checkout.isPostgres()
+                ? checkout.isInPostgresTransaction()
+                : hasUnfencedTransaction() || (checkout.sessionState().isExposed() && !delegate.getAutoCommit());
+    }
+
+    /** Returns whether the next statement would commit by itself on the plain driver. */
+    boolean isAutoCommitStatement() throws SQLException {
+        return current == null && delegate.getAutoCommit() && !checkout.isInPostgresTransaction();
+    }
+
+    /**
+     * Returns whether a fenced MySQL transaction is open while the application is in auto-commit mode, as after
+     * {@code BEGIN}. The guard has then turned {@code autocommit} off on the server, so {@code SET autocommit = 1}
+     * would commit. On the plain driver, it would do nothing.
+     */
+    boolean isEmulatingAutoCommit() throws SQLException {
+        return current != null && !checkout.isPostgres() && getAutoCommit();
+    }
+
+    /** Returns the auto-commit mode as the application has set it. */
+    boolean getAutoCommit() throws SQLException {
+        Boolean saved = current == null ? null : savedAutoCommit;
+        return saved != null ? saved : delegate.getAutoCommit();
+    }
+
+    /**
+     * Sets the application's mode. JDBC commits when auto-commit is turned on, so that change runs the commit check.
+     */
+    void setAutoCommit(boolean value) throws SQLException {
+        if (isEvicted) {
+            return;
+        }
+        restoresAutoCommitOnClose = false;
+        if (current != null && !value) {
+            current.protocol().fence().stayManual();
+            if (savedAutoCommit == null) {
+                delegate.setAutoCommit(false);
+            } else {
+                savedAutoCommit = false;
+            }
+        } else if (value && !getAutoCommit()) {
+            try {
+                commitWithCheck();
+            } catch (FencingException rejection) {
+                restoresAutoCommitOnClose = true;
+                throw rejection;
+            }
+            delegate.setAutoCommit(true);
+            unfenced = Unfenced.NONE;
+        } else if (current == null) {
+            delegate.setAutoCommit(value);
+        }
+    }
+
+    void commit() throws SQLException {
+        if ((isDriverInAutoCommit() && current != null) || !commitWithCheck()) {
+            delegate.commit();
+            unfenced = Unfenced.NONE;
+        }
+    }
+
+    /**
+     * Rolls back. It does nothing after an eviction, because a framework would report its error instead of the cause.
+     */
+    void rollBack() throws SQLException {
+        if (isEvicted) {
+            return;
+        }
+        if (isDriverInAutoCommit() || current == null) {
+            delegate.rollback();
+            unfenced = Unfenced.NONE;
+        } else {
+            current.rollBack();
+        }
+    }
+
+    /** Returns whether the driver is in auto-commit mode, where it may reject {@code commit} and {@code rollback}. */
+    private boolean isDriverInAutoCommit() throws SQLException {
+        return !delegate.isClosed() && delegate.getAutoCommit();
+    }
+
+    /** Checks and commits the fenced transaction, or any other of a lock holder. Returns false if there is none. */
+    private boolean commitWithCheck() throws SQLException {
+        if (current == null && hasUncheckedTransaction() && !(checkout.isPostgres() && delegate.getAutoCommit())) {
+            attach(new FencedTransaction(this, checkout, checkout.leases().current()))
+                    .adopt(unfencedSince);
+        }
+        if (current == null) {
+            return false;
+        }
+        unfenced = Unfenced.NONE;
+        current.commit();
+        return true;
+    }
+
+    /** Rolls back what is open under a lease, because some pools would commit it or leave it to the next borrower. */
+    void beforeClose() throws SQLException {
+        if (current != null) {
+            current.protocol().warnOfOpenWrites();
+            current.rollBack();
+        } else if (hasUncheckedTransaction()) {
+            if (checkout.isPostgres() || hasUnfencedTransaction()) {
+                ApplicationTransaction.warnOfRollbackAtClose("transaction from before the lock, or of the driver");
+            }
+            rollBackUnfenced();
+        }
+        // Some pools do not reset auto-commit, so their next borrower's writes would never commit.
+        if (restoresAutoCommitOnClose && !isEvicted && !delegate.isClosed()) {
+            rollBackUnfenced();
+            delegate.setAutoCommit(true);
+        }
+        // The next borrower would get the holder's schema, role, settings or locks.
+        if (evictsOnClose && !isEvicted && !delegate.isClosed()) {
+            isEvicted = true;
+            JdbcConnections.evict(checkout.lazyDatabase().source(), delegate, JdbcConnections.unwrapPhysical(delegate));
+        }
+    }
+
+    /** Rolls back through the driver, or with SQL in auto-commit mode, where JDBC forbids {@code rollback()}. */
+    private void rollBackUnfenced() throws SQLException {
+        unfenced = Unfenced.NONE;
+        if (!delegate.getAutoCommit()) {
+            delegate.rollback();
+            return;
+        }
+        try (Statement rollback = delegate.createStatement()) {
+            rollback.execute("ROLLBACK");
+        }
+    }
+}
