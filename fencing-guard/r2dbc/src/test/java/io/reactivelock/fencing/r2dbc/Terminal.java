@@ -6,7 +6,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.R2dbcNonTransientResourceException;
 import io.r2dbc.spi.Result;
-import io.reactivelock.sql.internal.drivers.PostgresMessages;
+import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -55,7 +55,7 @@ final class Terminal {
             return Mono.empty();
         }
         String state = String.valueOf(message.sqlState());
-        if (!PostgresMessages.isError(message)) {
+        if (!PostgresDrivers.isError(message)) {
             notices.add(state + " " + message.message());
             return Mono.empty();
         }

@@ -215,7 +215,7 @@ final class PostgresErrors {
     private static boolean isUnloggedOnStandby(Throwable error) {
         return error instanceof R2dbcException answer
                 && "0A000".equals(answer.getSqlState())
-                && PostgresDrivers.routine(error).orElse("").equals("get_relation_info");
+                && "get_relation_info".equals(PostgresDrivers.routine(error));
     }
 
     private static LockBackendException failed(String what, Kind kind, String hint, Throwable error) {

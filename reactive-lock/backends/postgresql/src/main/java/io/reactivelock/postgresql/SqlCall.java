@@ -9,7 +9,7 @@ import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BorrowedConnection;
 import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.sql.internal.StandbyWarning;
-import io.reactivelock.sql.internal.drivers.PostgresMessages;
+import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import java.util.List;
 import java.util.function.Function;
 import reactor.core.publisher.Flux;
@@ -69,10 +69,10 @@ record SqlCall<T>(String lockName, String sql, List<Object> parameters, Function
     /** Throws for a message that fails the call. {@code Result.flatMap} would subscribe once for each segment. */
     private boolean isRow(Result.Segment segment) {
         if (segment instanceof Result.Message message) {
-            if (PostgresMessages.isError(message)) {
+            if (PostgresDrivers.isError(message)) {
                 throw message.exception();
             }
-            if (StandbyWarning.matches(message.sqlState(), PostgresMessages.routine(message))) {
+            if (StandbyWarning.matches(message.sqlState(), PostgresDrivers.routine(message.exception()))) {
                 throw PostgresErrors.unconfirmed(lockName, message.message());
             }
         }

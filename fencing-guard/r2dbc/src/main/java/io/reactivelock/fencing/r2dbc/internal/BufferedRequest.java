@@ -12,7 +12,7 @@ import io.reactivelock.fencing.r2dbc.internal.BarrierHandler.Origin;
 import io.reactivelock.fencing.r2dbc.internal.BufferedResult.BufferedSegment;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
-import io.reactivelock.sql.internal.drivers.PostgresMessages;
+import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -86,7 +86,7 @@ final class BufferedRequest {
         boolean buffer(Result.Segment segment) {
             latest = result.buffer(segment);
             if (segment instanceof Result.Message message
-                    && (driver != DriverKind.POSTGRESQL || PostgresMessages.isError(message))) {
+                    && (driver != DriverKind.POSTGRESQL || PostgresDrivers.isError(message))) {
                 errors.add(latest);
             }
             return latest.isRow();

@@ -5,7 +5,7 @@ import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.fencing.internal.session.Reply;
-import io.reactivelock.sql.internal.drivers.PostgresMessages;
+import io.reactivelock.sql.internal.drivers.PostgresDrivers;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -72,8 +72,9 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
             // On PostgreSQL only the last count matters. Earlier ones belong to the guard's own statements.
             count = written.value() + (isMySql ? Math.max(count, 0) : 0);
         } else if (segment instanceof Result.Message message) {
-            if (!isMySql && !PostgresMessages.isError(message)) {
-                notices.add(new Reply.Notice(message.sqlState(), PostgresMessages.routine(message), message.message()));
+            if (!isMySql && !PostgresDrivers.isError(message)) {
+                notices.add(new Reply.Notice(
+                        message.sqlState(), PostgresDrivers.routine(message.exception()), message.message()));
             } else if (error == null) {
                 error = message.exception();
             }

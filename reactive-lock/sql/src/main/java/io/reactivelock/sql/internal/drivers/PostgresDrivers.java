@@ -3,8 +3,12 @@ package io.reactivelock.sql.internal.drivers;
 import io.r2dbc.postgresql.api.PostgresqlConnection;
 import io.r2dbc.postgresql.api.PostgresqlException;
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.Result;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -15,6 +19,10 @@ import reactor.core.publisher.Mono;
  */
 public final class PostgresDrivers {
     private static final boolean HAS_R2DBC_DRIVER = hasR2dbcDriver();
+    private static final Set<String> ERROR_SEVERITIES = Set.of("ERROR", "FATAL", "PANIC");
+
+    /** The SQLSTATE classes for success, warning and no data. */
+    private static final Pattern NON_ERROR_STATES = Pattern.compile("0[012]...");
 
     private PostgresDrivers() {}
 
@@ -52,19 +60,26 @@ public final class PostgresDrivers {
     }
 
     /** Returns the server's function that raised an error or a notice, if the driver exposes it. */
-    public static Optional<String> routine(Throwable error) {
+    public static @Nullable String routine(Throwable error) {
         if (error instanceof BridgedConnection.Report bridged) {
-            return bridged.routine();
+            return bridged.routine().orElse(null);
         }
         return HAS_R2DBC_DRIVER && error instanceof PostgresqlException serverError
-                ? serverError.getErrorDetails().getRoutine()
-                : Optional.empty();
+                ? serverError.getErrorDetails().getRoutine().orElse(null)
+                : null;
     }
 
-    /** Returns the untranslated severity of an error or a notice, such as {@code ERROR}, if the driver exposes it. */
-    static Optional<String> severity(Throwable error) {
-        return HAS_R2DBC_DRIVER && error instanceof PostgresqlException serverError
-                ? Optional.ofNullable(serverError.getErrorDetails().getSeverityNonLocalized())
-                : Optional.empty();
+    /**
+     * Returns whether a result segment is an error or only a notice; r2dbc-postgresql 1.1.3 emits both as a
+     * {@code Result.Message}. The severity decides, because a notice can have any SQLSTATE. The SQLSTATE is used only
+     * if the severity is unavailable, as behind some proxies and wrappers.
+     */
+    public static boolean isError(Result.Message message) {
+        String severity = HAS_R2DBC_DRIVER && message.exception() instanceof PostgresqlException serverError
+                ? serverError.getErrorDetails().getSeverityNonLocalized()
+                : null;
+        return severity == null
+                ? !NON_ERROR_STATES.matcher(String.valueOf(message.sqlState())).matches()
+                : ERROR_SEVERITIES.contains(severity);
     }
 }
