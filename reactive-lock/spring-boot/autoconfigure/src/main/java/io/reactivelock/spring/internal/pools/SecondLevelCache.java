@@ -4,24 +4,34 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.springframework.beans.factory.ListableBeanFactory;
-import org.springframework.orm.jpa.EntityManagerFactoryInfo;
+import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.Loggers;
 
 /** Warns about cached entities, because a valid holder can read an outdated copy. Loaded only with Hibernate. */
 final class SecondLevelCache {
     private SecondLevelCache() {}
 
+    /** Inspects a factory that bootstraps in the background on another thread, so that startup does not wait for it. */
     static void warnIfUsed(ListableBeanFactory beans) {
-        Set<String> cached = new TreeSet<>();
-        for (EntityManagerFactoryInfo factory : beans.getBeansOfType(EntityManagerFactoryInfo.class, false, false)
+        for (AbstractEntityManagerFactoryBean factory : beans.getBeansOfType(
+                        AbstractEntityManagerFactoryBean.class, false, false)
                 .values()) {
-            if (factory.getNativeEntityManagerFactory() instanceof SessionFactoryImplementor hibernate) {
-                hibernate.getMappingMetamodel().forEachEntityDescriptor(entity -> {
-                    if (entity.canReadFromCache() && entity.isMutable()) {
-                        cached.add(entity.getEntityName());
-                    }
-                });
-            }
+            Scheduler thread =
+                    factory.getBootstrapExecutor() == null ? Schedulers.immediate() : Schedulers.boundedElastic();
+            thread.schedule(() -> warnIfUsed(factory));
+        }
+    }
+
+    private static void warnIfUsed(AbstractEntityManagerFactoryBean factory) {
+        Set<String> cached = new TreeSet<>();
+        if (factory.getNativeEntityManagerFactory() instanceof SessionFactoryImplementor hibernate) {
+            hibernate.getMappingMetamodel().forEachEntityDescriptor(entity -> {
+                if (entity.canReadFromCache() && entity.isMutable()) {
+                    cached.add(entity.getEntityName());
+                }
+            });
         }
         if (!cached.isEmpty()) {
             Loggers.getLogger(FencedPools.NAME)
