@@ -59,6 +59,7 @@ class StoreFactoriesTest {
             redis      | redis://:x/s3cret@127.0.0.1:1
             redis      | redis://me:s3cret#x@127.0.0.1:1
             redis      | redis://s3cret#x@127.0.0.1:1
+            redis      | redis://s3cret#x=y@127.0.0.1:1
             redis      | redis://s3cret?x@127.0.0.1:1
             redis      | redis://me:s3cret
             redis      | redis://127.0.0.1:1?password=s3cret^

@@ -85,7 +85,7 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
     private static RedisURI parse(String text) {
         RedisURI uri = RedisURI.create(text);
         String host = uri.getHost();
-        if (host != null && (host.matches("[^\\[]*:.*") || text.matches("[^@]*[#?][^=]*@.*"))) {
+        if (host != null && (host.matches("[^\\[]*:.*") || text.matches("[^@]*(#.*|\\?[^=]*)@.*"))) {
             throw new IllegalArgumentException();
         }
         return uri;
