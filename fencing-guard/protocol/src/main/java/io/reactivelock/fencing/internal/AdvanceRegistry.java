@@ -75,7 +75,7 @@ public final class AdvanceRegistry<G> {
     }
 
     /** Returns the options of the first guard that has fenced a token in any database, or null if none has. */
-    static @Nullable FencingGuardOptions optionsOf(FencingToken token) {
+    public static @Nullable FencingGuardOptions optionsOf(FencingToken token) {
         for (Object fact : KnownTokens.factsOf(token)) {
             if (fact instanceof Fenced fenced) {
                 return fenced.options();

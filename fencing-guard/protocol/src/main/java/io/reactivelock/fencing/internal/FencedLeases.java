@@ -4,7 +4,6 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
-import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.turns.CancelledWork;
 import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
@@ -68,11 +67,6 @@ public final class FencedLeases<C> {
             }
         });
         return tokens;
-    }
-
-    /** Returns the options of the guard that has fenced one of the tokens of {@link #anywhere}. */
-    public static FencingGuardOptions optionsOf(FencingToken token) {
-        return Objects.requireNonNull(AdvanceRegistry.optionsOf(token));
     }
 
     /** Returns whether the sessions of the pool use different fences, so that a token can be in only some of them. */

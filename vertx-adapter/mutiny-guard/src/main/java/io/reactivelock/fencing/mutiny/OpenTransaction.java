@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * and the client sees none that began with plain SQL.
  */
 final class OpenTransaction extends Handle {
-    private OpenTransaction(SqlConnection handle, RequestBarrier gate) {
-        super(handle, gate);
+    private OpenTransaction(SqlConnection handle, RequestBarrier barrier) {
+        super(handle, barrier);
     }
 
-    static SqlConnection around(SqlConnection handle, RequestBarrier gate) {
+    static SqlConnection around(SqlConnection handle, RequestBarrier barrier) {
         Class<?>[] type = {SqlConnection.class};
-        return (SqlConnection)
-                Proxy.newProxyInstance(SqlConnection.class.getClassLoader(), type, new OpenTransaction(handle, gate));
+        return (SqlConnection) Proxy.newProxyInstance(
+                SqlConnection.class.getClassLoader(), type, new OpenTransaction(handle, barrier));
     }
 
     @Override
@@ -29,10 +29,10 @@ final class OpenTransaction extends Handle {
             return method.invoke(target, arguments);
         }
         Class<?>[] type = {Transaction.class};
-        return gate.isRevoked()
+        return barrier.isRevoked()
                 ? null
                 : Proxy.newProxyInstance(Transaction.class.getClassLoader(), type, (proxy, ending, values) -> {
-                    throw gate.reject(ending.getName());
+                    throw barrier.reject(ending.getName());
                 });
     }
 }

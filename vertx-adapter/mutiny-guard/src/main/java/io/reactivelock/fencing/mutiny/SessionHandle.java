@@ -12,7 +12,7 @@ import org.hibernate.reactive.session.ReactiveConnectionSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session in a user's work. Its statements pass the gate of its connection. This handle also refuses a late change
+ * The session in a user's work. Its statements pass the barrier of its connection. This handle also refuses a late change
  * that needs no statement, and would be dropped silently.
  */
 final class SessionHandle extends Handle {
@@ -22,9 +22,9 @@ final class SessionHandle extends Handle {
     private SessionHandle(
             Mutiny.Session session,
             ReactiveConnectionSupplier delegate,
-            RequestBarrier gate,
+            RequestBarrier barrier,
             SessionTransaction transaction) {
-        super(session, gate);
+        super(session, barrier);
         this.delegate = delegate;
         this.transaction = transaction;
     }
@@ -33,11 +33,13 @@ final class SessionHandle extends Handle {
     static Mutiny.Session of(
             Mutiny.Session session,
             ReactiveConnectionSupplier delegate,
-            RequestBarrier gate,
+            RequestBarrier barrier,
             SessionTransaction transaction) {
         Class<?>[] types = {Mutiny.Session.class, ReactiveConnectionSupplier.class};
         return (Mutiny.Session) Proxy.newProxyInstance(
-                Mutiny.Session.class.getClassLoader(), types, new SessionHandle(session, delegate, gate, transaction));
+                Mutiny.Session.class.getClassLoader(),
+                types,
+                new SessionHandle(session, delegate, barrier, transaction));
     }
 
     @Override
@@ -59,7 +61,7 @@ final class SessionHandle extends Handle {
             return unlessLate(isLate() ? Uni.createFrom().nothing() : (Uni<?>) method.invoke(target, arguments));
         }
         if (isLate()) {
-            throw gate.late();
+            throw barrier.late();
         }
         return method.invoke(target, arguments);
     }
@@ -73,10 +75,10 @@ final class SessionHandle extends Handle {
 
     /** Decides at the subscription, because the work can build an operation early. */
     private Uni<?> unlessLate(Uni<?> operation) {
-        return Uni.createFrom().deferred(() -> isLate() ? Uni.createFrom().failure(gate.late()) : operation);
+        return Uni.createFrom().deferred(() -> isLate() ? Uni.createFrom().failure(barrier.late()) : operation);
     }
 
     private boolean isLate() {
-        return transaction.hasWorkEnded() || gate.isRevoked();
+        return transaction.hasWorkEnded() || barrier.isRevoked();
     }
 }

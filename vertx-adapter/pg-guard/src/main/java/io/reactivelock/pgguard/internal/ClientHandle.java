@@ -24,7 +24,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A connection, query, prepared statement or cursor in a user's work. Each call that sends passes the gate. */
+/** A connection, query, prepared statement or cursor in a user's work. Each call that sends passes the barrier. */
 public final class ClientHandle extends Handle {
     private static final ClassValue<HandleType> INTERFACES =
             interfaces(type -> Stream.of(SqlClient.class, Query.class, PreparedStatement.class, Cursor.class)
@@ -32,17 +32,17 @@ public final class ClientHandle extends Handle {
 
     private static final Set<String> ENDINGS = Set.of("begin", "resetConnection", "changeUser");
 
-    private ClientHandle(Object target, RequestBarrier gate) {
-        super(target, gate);
+    private ClientHandle(Object target, RequestBarrier barrier) {
+        super(target, barrier);
     }
 
-    static SqlConnection of(SqlConnection connection, RequestBarrier gate) {
-        return (SqlConnection) new ClientHandle(connection, gate).proxy(INTERFACES);
+    static SqlConnection of(SqlConnection connection, RequestBarrier barrier) {
+        return (SqlConnection) new ClientHandle(connection, barrier).proxy(INTERFACES);
     }
 
-    /** Returns the gate of a work's connection, for a further handle on top of it. */
+    /** Returns the barrier of a work's connection, for a further handle on top of it. */
     public static RequestBarrier gateOf(SqlConnection handle) {
-        return ((ClientHandle) Proxy.getInvocationHandler(handle)).gate;
+        return ((ClientHandle) Proxy.getInvocationHandler(handle)).barrier;
     }
 
     @Override
@@ -52,7 +52,7 @@ public final class ClientHandle extends Handle {
             return callWithFuture(method, arguments);
         }
         if (target instanceof SqlClient && arguments != null && arguments[0] instanceof String sql) {
-            gate.inspect(sql);
+            barrier.inspect(sql);
         }
         if (method.getReturnType() != Future.class) {
             return lent(method.invoke(target, arguments));
@@ -62,11 +62,11 @@ public final class ClientHandle extends Handle {
             return target instanceof SqlClient ? Future.succeededFuture() : method.invoke(target, arguments);
         }
         if (ENDINGS.contains(name)) {
-            return Future.failedFuture(gate.reject(name));
+            return Future.failedFuture(barrier.reject(name));
         }
         RequestBarrier.Request request;
         try {
-            request = gate.admit(null).countedAs(PendingCalls.FOR_SERVER);
+            request = barrier.admit(null).countedAs(PendingCalls.FOR_SERVER);
         } catch (FencingGuardException refusal) {
             return Future.failedFuture(refusal);
         }
@@ -109,8 +109,8 @@ public final class ClientHandle extends Handle {
 
     private @Nullable Object lent(@Nullable Object value) {
         if (value instanceof RowStream<?> rows) {
-            return new GatedRowStream<>(rows, gate);
+            return new GatedRowStream<>(rows, barrier);
         }
-        return value == null || value == target ? value : new ClientHandle(value, gate).proxy(INTERFACES);
+        return value == null || value == target ? value : new ClientHandle(value, barrier).proxy(INTERFACES);
     }
 }

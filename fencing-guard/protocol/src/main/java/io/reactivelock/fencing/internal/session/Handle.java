@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
  */
 public abstract class Handle implements InvocationHandler {
     protected final Object target;
-    protected final RequestBarrier gate;
+    protected final RequestBarrier barrier;
 
-    protected Handle(Object target, RequestBarrier gate) {
+    protected Handle(Object target, RequestBarrier barrier) {
         this.target = target;
-        this.gate = gate;
+        this.barrier = barrier;
     }
 
     /** Returns a cache of the proxy type of each class, which has the public interfaces that pass the test. */

@@ -65,19 +65,19 @@ final class BarrierHandler extends Handle {
 
     private BarrierHandler(
             Object target,
-            RequestBarrier gate,
+            RequestBarrier barrier,
             R2dbcSession session,
             RequestBarrier.@Nullable Request execution,
             Origin origin) {
-        super(target, gate);
+        super(target, barrier);
         this.session = session;
         this.execution = execution;
         this.origin = origin;
     }
 
-    static Connection of(R2dbcSession session, RequestBarrier gate) {
+    static Connection of(R2dbcSession session, RequestBarrier barrier) {
         return (Connection)
-                new BarrierHandler(session.connection(), gate, session, null, Origin.WORK).proxy(INTERFACES);
+                new BarrierHandler(session.connection(), barrier, session, null, Origin.WORK).proxy(INTERFACES);
     }
 
     @Override
@@ -87,16 +87,16 @@ final class BarrierHandler extends Handle {
         if ((name.equals("createStatement") || name.equals("add"))
                 && arguments != null
                 && arguments[0] instanceof String sql) {
-            gate.inspect(sql);
+            barrier.inspect(sql);
         }
         if (target instanceof Connection connection) {
             if (name.equals("close")) {
                 return Mono.empty(); // the guard closes the connection after the transaction
             }
             if (TRANSACTION_METHODS.contains(name)) {
-                return Mono.error(() -> gate.reject(name));
+                return Mono.error(() -> barrier.reject(name));
             }
-            receiver = receiver(connection, method, gate);
+            receiver = receiver(connection, method, barrier);
         } else if (name.equals("add")) {
             isBatch = true;
         } else if (name.equals("flatMap") && arguments != null && arguments[0] instanceof Function<?, ?> reader) {
@@ -109,7 +109,7 @@ final class BarrierHandler extends Handle {
         if (value instanceof Publisher<?> request) {
             return withTypeOf(request, new TrackedRequest(request, this));
         }
-        Object wrapped = new BarrierHandler(value, gate, session, execution, origin).proxy(INTERFACES);
+        Object wrapped = new BarrierHandler(value, barrier, session, execution, origin).proxy(INTERFACES);
         return canReturn(wrapped, method, arguments) ? wrapped : value;
     }
 
@@ -125,7 +125,7 @@ final class BarrierHandler extends Handle {
         Function<Result.Segment, ?> mapper = (Function<Result.Segment, ?>) reader;
         return (Function<Result.Segment, Object>) segment -> {
             if (segment instanceof Result.Message message) {
-                gate.failed(message.exception()).onErrorComplete().subscribe();
+                barrier.failed(message.exception()).onErrorComplete().subscribe();
             }
             return mapper.apply(segment);
         };
@@ -135,11 +135,11 @@ final class BarrierHandler extends Handle {
     static Flux<Object> track(
             Object owner,
             Publisher<?> request,
-            RequestBarrier gate,
+            RequestBarrier barrier,
             R2dbcSession session,
             Origin origin,
             boolean isBatch) {
-        BarrierHandler handle = new BarrierHandler(owner, gate, session, null, origin);
+        BarrierHandler handle = new BarrierHandler(owner, barrier, session, null, origin);
         handle.isBatch = isBatch;
         return new TrackedRequest(request, handle);
     }
@@ -148,8 +148,8 @@ final class BarrierHandler extends Handle {
      * Returns the connection on which to invoke a method. After the transaction, that is the driver's own: a released
      * pooled connection would throw before the barrier could reject the late statement with its warning.
      */
-    static Connection receiver(Connection connection, Method method, RequestBarrier gate) {
-        return gate.isRevoked() && method.getDeclaringClass() == Connection.class
+    static Connection receiver(Connection connection, Method method, RequestBarrier barrier) {
+        return barrier.isRevoked() && method.getDeclaringClass() == Connection.class
                 ? PooledConnections.unwrap(connection)
                 : connection;
     }
@@ -168,12 +168,14 @@ final class BarrierHandler extends Handle {
     }
 
     Mono<Throwable> translateError(Throwable error) {
-        return gate.failed(error);
+        return barrier.failed(error);
     }
 
     /** Registers a request with the barrier, or throws. Returns null for a harmless late consumer of a result. */
     RequestBarrier.@Nullable Request admit() {
-        return origin == Origin.APPLICATION && target instanceof Result ? gate.admitIfOpen() : gate.admit(execution);
+        return origin == Origin.APPLICATION && target instanceof Result
+                ? barrier.admitIfOpen()
+                : barrier.admit(execution);
     }
 
     /**
@@ -186,7 +188,7 @@ final class BarrierHandler extends Handle {
 
     /** Returns the proxy for a result that the target has emitted. */
     Object wrapResult(Object value, RequestBarrier.Request emittedBy) {
-        BarrierHandler result = new BarrierHandler(value, gate, session, emittedBy, origin);
+        BarrierHandler result = new BarrierHandler(value, barrier, session, emittedBy, origin);
         result.isLazyBatchResult = origin == Origin.APPLICATION_LAZY && isLazyBatch();
         return result.proxy(INTERFACES);
     }

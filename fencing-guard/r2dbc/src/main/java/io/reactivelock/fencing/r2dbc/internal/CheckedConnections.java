@@ -5,6 +5,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
@@ -147,7 +148,8 @@ public final class CheckedConnections {
     private FencedLeases.Chain<Connection> chain(SortedMap<String, FencingToken> tokens, ContextView context) {
         SqlGuard<Connection> guard = secondaryGuard;
         if (guard == null) {
-            FencingGuardOptions options = FencedLeases.optionsOf(Objects.requireNonNull(tokens.get(tokens.firstKey())));
+            FencingToken first = Objects.requireNonNull(tokens.get(tokens.firstKey()));
+            FencingGuardOptions options = Objects.requireNonNull(AdvanceRegistry.optionsOf(first));
             guard = new SqlGuard<>(factory, R2dbcPool.runner(factory, options), LeaseLookup.IN_CONTEXT);
             secondaryGuard = guard;
         }

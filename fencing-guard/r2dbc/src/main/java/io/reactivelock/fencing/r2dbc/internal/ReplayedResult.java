@@ -37,8 +37,8 @@ final class ReplayedResult extends Handle {
     private final @Nullable Predicate<Result.Segment> filter;
     private final Runnable stopTracking;
 
-    private ReplayedResult(Object delegate, RequestBarrier gate, BufferedResult result, DriverKind driver) {
-        super(delegate, gate);
+    private ReplayedResult(Object delegate, RequestBarrier barrier, BufferedResult result, DriverKind driver) {
+        super(delegate, barrier);
         this.result = result;
         this.driver = driver;
         this.root = this;
@@ -47,7 +47,7 @@ final class ReplayedResult extends Handle {
     }
 
     private ReplayedResult(ReplayedResult parent, Predicate<Result.Segment> predicate) {
-        super(parent.target, parent.gate);
+        super(parent.target, parent.barrier);
         this.result = parent.result;
         this.driver = parent.driver;
         this.root = parent.root;
@@ -55,8 +55,8 @@ final class ReplayedResult extends Handle {
         this.stopTracking = parent.stopTracking;
     }
 
-    static Object of(Result delegate, RequestBarrier gate, BufferedResult result, DriverKind driver) {
-        return new ReplayedResult(delegate, gate, result, driver).proxy(BarrierHandler.INTERFACES);
+    static Object of(Result delegate, RequestBarrier barrier, BufferedResult result, DriverKind driver) {
+        return new ReplayedResult(delegate, barrier, result, driver).proxy(BarrierHandler.INTERFACES);
     }
 
     /** Returns the buffer of a replayed result, or null for any other object. */
