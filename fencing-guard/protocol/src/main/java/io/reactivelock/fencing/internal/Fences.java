@@ -6,7 +6,6 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -72,9 +71,8 @@ public interface Fences {
     GuardTransaction.Plan entering(
             GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others);
 
-    /** Returns the plans of guarded transactions that also advance the fence, or null if a separate advance is due. */
-    @Nullable
-    BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites();
+    /** Returns the plan of a guarded transaction that also advances the fence. */
+    GuardTransaction.Plan advancingWrite(String resource, FencingToken token);
 
     /** Returns the statements for the transactions of an application under some leases. */
     TransactionFence transactionFence(

@@ -22,7 +22,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -232,25 +231,22 @@ public final class SqlGuard<C> {
         return write(fences.write(resource, token, operation), resource, token, operation, work);
     }
 
-    /** Returns whether {@link #advanceAndWrite} needs only one commit. */
+    /**
+     * Returns whether {@link #advanceAndWrite} can use one commit. It cannot on a fenced pool, where the application's
+     * own writes commit separately, and therefore need a committed advance.
+     */
     public boolean advancesInWrite() {
-        return advancingWrites() != null;
-    }
-
-    /** The application's own writes under a lease commit by themselves, so they need a committed advance. */
-    private @Nullable BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
-        return runner.fenced.isUsed() ? null : fences.advancingWrites();
+        return !runner.fenced.isUsed();
     }
 
     /** Advances the fence and runs the work in a guarded transaction, with one commit where that is safe. (E2) */
     public <T> Mono<T> advanceAndWrite(
             GrantRetry grant, FencingToken token, Function<? super C, ? extends Publisher<? extends T>> work) {
         String resource = grant.request().name();
-        BiFunction<String, FencingToken, GuardTransaction.Plan> plans = advancingWrites();
-        if (plans == null) {
+        if (!advancesInWrite()) {
             return advance(resource, token).onErrorMap(grant::advanceFailed).then(write(resource, token, null, work));
         }
-        GuardTransaction.Plan plan = plans.apply(resource, token);
+        GuardTransaction.Plan plan = fences.advancingWrite(resource, token);
         return Mono.defer(() -> {
             // Only a rejection of this resource before the work is a failed advance, which a new grant may fix. A retry
             // after any later rejection would run the work twice.

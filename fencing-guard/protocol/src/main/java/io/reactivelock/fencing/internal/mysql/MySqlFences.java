@@ -24,7 +24,6 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -242,13 +241,9 @@ final class MySqlFences implements Fences {
                         .onErrorMap(e -> errors.translateGuardError(description, Stage.OPEN, e)));
     }
 
-    @Override
-    public BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
-        return this::advancingWrite;
-    }
-
     /** Returns a write that first advances the fence. If that advance commits separately, a normal begin follows. */
-    private GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
+    @Override
+    public GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
         GuardTransaction.Plan write = write(resource, token, null);
         String description = write.description();
         return new GuardTransaction.Plan(

@@ -26,7 +26,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.BiConsumer;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -241,17 +240,13 @@ final class PostgresFences implements Fences {
         });
     }
 
-    @Override
-    public BiFunction<String, FencingToken, GuardTransaction.Plan> advancingWrites() {
-        return this::advancingWrite;
-    }
-
     /**
      * Plans a write that advances the fence in the work's transaction, which saves a commit. The routine returns false
      * for a new fence, for a token that is not higher, and above READ COMMITTED. The guard then rolls back, commits the
      * advance separately, and begins again, in one more round trip. (E2)
      */
-    private GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
+    @Override
+    public GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
         FenceCall enter = fence.tryEnter(resource, token);
         Function<GuardTransaction<?>, Mono<Boolean>> advanceSeparately = transaction -> {
             PostgresScript script = advancing(new PostgresScript().add("ROLLBACK"), Map.of(resource, token));
