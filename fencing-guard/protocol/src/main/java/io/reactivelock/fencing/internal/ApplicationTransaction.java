@@ -147,10 +147,6 @@ public final class ApplicationTransaction<C> {
         return rollbackCause;
     }
 
-    public boolean hasEnded() {
-        return state == State.ENDED;
-    }
-
     private synchronized void moveTo(State next) {
         if (next.compareTo(state) > 0) {
             state = next;
