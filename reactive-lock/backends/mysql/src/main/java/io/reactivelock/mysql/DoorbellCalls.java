@@ -43,6 +43,7 @@ final class DoorbellCalls {
      */
     private static final String SLEEP_ON_MARIADB = """
             DO @slept := NULL,
+            @sleep_end := TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)) + 1000 * %3$s,
             IF(IS_USED_LOCK('reactive_lock_session:%1$s') <=> CONNECTION_ID(), GET_LOCK('reactive_lock_bell:%1$s', 0), 0),
             @slept := IF(
                 EXISTS (SELECT 1 FROM reactive_lock_signal WHERE client = x'%1$s' AND NOT FIND_IN_SET(id, '%2$s')),
@@ -51,7 +52,8 @@ final class DoorbellCalls {
 
     /**
      * Follows {@link #SLEEP_ON_MARIADB}, and does the rest of {@code reactive_lock_listen_1}. The block has no DECLARE
-     * and no labels, whose syntax differs in the mode ORACLE.
+     * and no labels, whose syntax differs in the mode ORACLE. A signal that was sent after the sleep had no statement
+     * to interrupt, so it is no evidence that {@code KILL QUERY} fails.
      */
     private static final String LOOK_ON_MARIADB = """
             BEGIN NOT ATOMIC
@@ -61,7 +63,8 @@ final class DoorbellCalls {
             END IF;
             CALL reactive_lock_require_writable_1();
             DELETE FROM reactive_lock_signal WHERE client = x'%1$s' AND FIND_IN_SET(id, '%2$s');
-            SELECT id, kind, holder, sent, token, tokens, contended, claim, @slept <=> -1 AS unrung
+            SELECT id, kind, holder, sent, token, tokens, contended, claim,
+                @slept <=> -1 AND sent < @sleep_end AS unrung
             FROM reactive_lock_signal WHERE client = x'%1$s' ORDER BY id LIMIT 500;
             END""";
 

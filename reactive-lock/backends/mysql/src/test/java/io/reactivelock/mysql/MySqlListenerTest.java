@@ -18,11 +18,13 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.testservers.MySqlExtension;
 import java.io.File;
+import java.lang.reflect.Proxy;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
@@ -78,6 +80,36 @@ class MySqlListenerTest {
         await("the committed signal arrives", () -> received.contains(new WaitSignal.Turn(later)));
         listening.dispose();
         assertThat(received).containsOnly(new WaitSignal.Turn(later));
+    }
+
+    /** On MariaDB, the listener sleeps in one statement and reads in the next, and a slow client pauses in between. */
+    @Test
+    @DisplayName("F8: a signal that is sent while the listener is awake does not count as a missed wake-up")
+    void expectsNoWakeUpBetweenStatements() {
+        Holder owner = holder();
+        fixture.tryAcquire("a", owner);
+        fixture.enqueue("a", holder());
+        byte[] client = HexFormat.of().parseHex(fixture.query("SELECT HEX(client) FROM reactive_lock_waiter"));
+        Connection session = get(Mono.from(fixture.factory(fixture.database).create()));
+        Connection slow = (Connection) Proxy.newProxyInstance(
+                Connection.class.getClassLoader(), new Class<?>[] {Connection.class}, (self, method, values) -> {
+                    if (method.getName().equals("createStatement")
+                            && !values[0].toString().contains("GTID_WAIT")) {
+                        fixture.execute("CALL reactive_lock_release_1('a', " + literal(owner) + ", 0)");
+                    }
+                    return method.invoke(session, values);
+                });
+        try {
+            get(DoorbellCalls.mark(client).exchange().apply(session));
+
+            assertThat(get(DoorbellCalls.listen(client, true, List.of(), true)
+                            .exchange()
+                            .apply(slow)))
+                    .extracting(DoorbellCalls.Signal::unrung)
+                    .containsExactly(false);
+        } finally {
+            Mono.from(session.close()).block(PATIENCE);
+        }
     }
 
     private boolean hasSession(String condition) {
