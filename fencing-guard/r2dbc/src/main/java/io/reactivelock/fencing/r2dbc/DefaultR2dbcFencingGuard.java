@@ -94,7 +94,10 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
                 lease.isValid() ? work.apply(connection) : lease.failIfLost().then(Mono.empty());
     }
 
-    /** Wraps the work to register its lease as fenced. A backend in the same database advances without this guard. */
+    /**
+     * Wraps the work to register its lease as fenced. A lock backend in the same database can advance the fence with
+     * the grant, which this guard would not notice.
+     */
     private <P> Function<Lease, P> fenced(Function<? super Lease, ? extends P> work) {
         Objects.requireNonNull(work, "work");
         return lease -> {

@@ -43,7 +43,7 @@ final class BarrierHandler extends Handle {
     /** The request that has emitted the target, if the target is a result. */
     private final RequestBarrier.@Nullable Request execution;
 
-    /** Whether the target has several bindings or SQL strings. */
+    /** Whether the target has several bindings or SQL strings. In a callback, any {@code add} sets it. */
     private volatile boolean isBatch;
 
     /** Whether the target is a result of an application's {@linkplain #isLazyBatch lazy batch}. */
@@ -75,6 +75,7 @@ final class BarrierHandler extends Handle {
         this.origin = origin;
     }
 
+    /** Returns the connection proxy for a callback that runs in the guard's transaction. */
     static Connection of(R2dbcSession session, RequestBarrier barrier) {
         return (Connection)
                 new BarrierHandler(session.connection(), barrier, session, null, Origin.WORK).proxy(INTERFACES);
@@ -167,6 +168,7 @@ final class BarrierHandler extends Handle {
                 || type.isInstance(proxy);
     }
 
+    /** Records a failed request with the barrier, and emits the error for the subscriber. */
     Mono<Throwable> translateError(Throwable error) {
         return barrier.failed(error);
     }
@@ -217,7 +219,8 @@ final class BarrierHandler extends Handle {
 
     /**
      * Cancels a request, and ends it once the driver can send no more. r2dbc-mariadb 1.4 sends each binding from its
-     * event loop, possibly during the cancellation. The reply to {@code SELECT 1} proves that it has stopped.
+     * event loop, possibly during the cancellation. The reply to {@code SELECT 1} proves that it has stopped. A lazy
+     * batch is not cancelled, because it stops by itself at the first unconsumed result.
      */
     void cancel(RequestBarrier.Request request, Runnable cancelUpstream) {
         if (isLazyBatch()) {

@@ -34,7 +34,10 @@ public final class BindRecorder implements Statement {
 
     private final Update update;
     private final List<Bind> binds;
+
+    /** The values whose names the driver must resolve, because the guard has not counted the parameters. */
     private final List<Bind> named = new ArrayList<>(0);
+
     private boolean isRepeatable = true;
 
     /** A user's value, which binds itself at the index that it has in the final statement. */

@@ -30,7 +30,7 @@ import reactor.util.context.ContextView;
 /**
  * Executes a request that the guard must follow with a step of its own, usually the commit of an auto-commit write. It
  * buffers the results, runs that step, and only then emits them. The commit therefore does not depend on the
- * subscriber's demand, and the subscriber sees only committed writes.
+ * subscriber's demand, and the subscriber sees only committed writes. Large query results are the exception.
  *
  * <p>{@link FencedR2dbcConnection} creates one for each subscription. It holds the connection's queue until the step
  * has ended, and runs on the driver's threads. Any thread may cancel.
@@ -61,8 +61,13 @@ final class BufferedRequest {
 
     // These fields need no lock: the driver signals serially, and the guard's step follows its last signal.
     private final Deque<PendingResult> results = new ArrayDeque<>(2);
+
+    /** The output of a publisher that emits no {@code Result}, such as the row count of {@code copyIn}. */
     private final List<Object> values = new ArrayList<>(0);
+
     private final RowWindow window;
+
+    /** The error of the request's publisher, as opposed to an error inside one of its results. */
     private @Nullable Throwable failure;
 
     /** The only result, if the publisher has completed before the commit. Its reader then gets the outcome. */
@@ -92,6 +97,7 @@ final class BufferedRequest {
             return latest.isRow();
         }
 
+        /** Stores the row of the latest segment. It returns a dummy value, because {@code map} forbids null. */
         boolean mapped(Row row) {
             Objects.requireNonNull(latest).row = row;
             return true;
@@ -141,7 +147,7 @@ final class BufferedRequest {
         controller
                 .startExecution(request.statement(), sender)
                 .run(barrier -> subscriber.isCancelled() ? Mono.empty() : readAll(delegate, barrier), this::isCancelled)
-                .onErrorStop() // G11
+                .onErrorStop() // G11: the subscriber's onErrorContinue must not skip a failed check
                 .subscribe(
                         isUsable -> {
                             if (retry != null && isUsable && hasFailedDriverRetry()) {
@@ -301,7 +307,8 @@ final class BufferedRequest {
     }
 
     /**
-     * Emits the buffered results. If the connection was lost, it emits only the error: the server may have rolled back.
+     * Emits the buffered results. If the statement has failed and the connection is unusable, it emits only the error,
+     * because the server may have rolled back.
      */
     private void emitResults(boolean isUsable) {
         Throwable error = statementFailure();

@@ -88,7 +88,7 @@ final class BufferedResult {
         failure = error;
     }
 
-    /** Records an error that only {@code Result.map} reports. The statement itself has succeeded. */
+    /** Records an error that only {@code Result.map} reports, because the statement itself may have succeeded. */
     void failRows(Throwable error) {
         rowFailure = error;
     }

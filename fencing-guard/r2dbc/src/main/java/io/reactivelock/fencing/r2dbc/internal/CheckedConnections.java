@@ -32,7 +32,7 @@ import reactor.util.context.ContextView;
  * {@code ConnectionFactory.create()} through one instance for each pool. Thread-safe. (E23)
  */
 public final class CheckedConnections {
-    /** The fenced leases by the driver's factory, so that all pools and proxies around one database share them. */
+    /** The fenced leases by the driver's factory, so that all pools and proxies around that factory share them. */
     private static final Map<ConnectionFactory, WeakReference<FencedLeases<Connection>>> LEASES = new WeakHashMap<>();
 
     private final ConnectionFactory factory;
@@ -45,6 +45,8 @@ public final class CheckedConnections {
     private volatile @Nullable SqlGuard<Connection> secondaryGuard;
 
     /**
+     * Creates the instance for a pool, and makes its guards record their advances from now on.
+     *
      * @param frameworkTransaction returns the framework's transaction context in a subscriber's Context, or null. A
      *     framework can leak its connection, so {@link ConnectionLeakDetector} watches it
      */
@@ -56,7 +58,7 @@ public final class CheckedConnections {
         leases.use();
     }
 
-    /** Returns the registry of the leases that are fenced in the factory's database. */
+    /** Returns the registry of fenced leases for the driver's factory behind any pools and proxies. */
     public static synchronized FencedLeases<Connection> leasesOf(ConnectionFactory factory) {
         ConnectionFactory database = PooledConnections.unwrap(factory);
         WeakReference<FencedLeases<Connection>> known = LEASES.get(database);
@@ -98,7 +100,10 @@ public final class CheckedConnections {
         return R2dbcDrivers.isDriverObject(PooledConnections.unwrap(factory));
     }
 
-    /** Returns whether {@link #create} suffices, because every connection reaches fences that have these tokens. */
+    /**
+     * Returns whether the factory has one database and schema, whose fences were advanced to all these tokens. If so,
+     * {@code create} suffices, and {@code follow} is not needed.
+     */
     public boolean hasAdvanced(SortedMap<String, FencingToken> tokens) {
         for (FencingToken token : tokens.values()) {
             if (!leases.has(token)) {

@@ -28,9 +28,9 @@ import reactor.util.context.Context;
  * ------------------------------------  ------------------------------------------------------------
  * while it waits for the pool           is closed when it arrives
  * during the preparation                is closed after the preparation
- * inside onNext, as Flux.next() does    stays with the subscriber
- * later, and it was fenced here         is rolled back and closed, if it may belong to a pool
- * later, and it is unfenced             is left to its factory, which receives the cancellation
+ * inside onNext or onComplete           stays with the subscriber
+ * later, and it was fenced here         is rolled back and closed, if it may be pooled or a framework manages it
+ * later, and it was not fenced here     is left to its factory, which receives the cancellation
  * </pre>
  */
 final class ConnectionAcquisition extends Mono<Connection> {
@@ -41,6 +41,8 @@ final class ConnectionAcquisition extends Mono<Connection> {
     private final Function<Connection, Mono<Connection>> prepare;
 
     /**
+     * Creates a publisher that subscribes to {@code request} on the first demand.
+     *
      * @param deadline fails when the wait for the pool has lasted too long
      * @param prepare emits the connection for the subscriber, or closes its argument and fails
      */
@@ -71,6 +73,8 @@ final class ConnectionAcquisition extends Mono<Connection> {
         private volatile Subscription source = Operators.emptySubscription();
         private volatile @Nullable Connection acquired;
         private volatile @Nullable FencedR2dbcConnection fenced;
+
+        /** The thread that is emitting the connection. Its cancellation, as by {@code Flux.next()}, is ignored. */
         private volatile @Nullable Thread deliveringThread;
 
         AcquisitionSubscriber(CoreSubscriber<? super Connection> actual) {
@@ -104,7 +108,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
 
         @Override
         public void onNext(Connection connection) {
-            // A connection that is passed on unchanged may be shared, so only the factory below may close it.
+            // A connection that is passed on unchanged may be shared, so a late cancellation is left to its factory.
             fenced = connection == acquired ? null : CheckedConnections.unwrapFenced(connection);
             if (!state.compareAndSet(State.ACQUIRING, State.DELIVERED)) {
                 cleanUp(connection.close());

@@ -59,10 +59,15 @@ final class FencedR2dbcConnection {
     /** Whether {@link #closeAfterCancel} has taken over the close. */
     private volatile boolean isCancelled;
 
-    /** Whether the close has left the queue. The connection may then have another user, so nothing is sent. (G7) */
+    /**
+     * Whether the close has started or timed out. Later requests are rejected, because the connection may have another
+     * user by then. (G7)
+     */
     private volatile boolean isReleased;
 
     /**
+     * Wraps a connection that has just been checked out.
+     *
      * @param leakTimer the timer for leak detection, or null unless a framework's transaction manages the connection
      */
     FencedR2dbcConnection(
@@ -132,7 +137,7 @@ final class FencedR2dbcConnection {
     }
 
     /**
-     * Replaces {@code SET autocommit = 1} with a no-op if the application has never turned auto-commit off. The guard
+     * Replaces {@code SET autocommit = 1} with a no-op in a MySQL transaction that began in auto-commit. The guard
      * has turned it off for the open transaction, so the statement would commit without the commit check.
      */
     private UserRequest replaceRedundantAutoCommit(UserRequest request) {

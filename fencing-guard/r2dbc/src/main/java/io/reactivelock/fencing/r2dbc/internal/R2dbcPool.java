@@ -70,7 +70,10 @@ public final class R2dbcPool implements SqlPool<Connection> {
         return borrow(factory);
     }
 
-    /** Opens a connection outside the pool, whose connections may all be waiting for the statement to be cancelled. */
+    /**
+     * Opens a connection outside the pool, whose connections may all be waiting for the statement to be cancelled. A
+     * pool that cannot be unwrapped supplies the connection itself.
+     */
     @Override
     public Mono<SqlSession<Connection>> connectOutsidePool() {
         return borrow(PooledConnections.unwrap(factory));

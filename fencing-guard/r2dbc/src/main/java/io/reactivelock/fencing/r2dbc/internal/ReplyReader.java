@@ -28,7 +28,10 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
     private final boolean isMySql;
     private final List<List<@Nullable Object>> rows = new ArrayList<>();
     private final List<Reply.Notice> notices = new ArrayList<>();
+
+    /** The update count, or -1 until the driver reports one. */
     private long count = -1;
+
     private boolean hasResult;
     private volatile boolean isCancelled;
     private @Nullable Throwable error;

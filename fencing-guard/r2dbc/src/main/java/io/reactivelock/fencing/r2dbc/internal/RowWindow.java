@@ -55,7 +55,10 @@ final class RowWindow {
         return excess;
     }
 
-    /** Returns the size of the current group of rows. It skips the first row, so a single row costs nothing. */
+    /**
+     * Returns the bytes received for the current group of {@code MAX_ROWS} rows, or 0 without access to the socket. It
+     * starts at the second row, so a single row needs no socket lookup.
+     */
     private long measure() {
         long index = rows++;
         if (index == 1 && session.socket().orElse(null) instanceof NettySocket netty) {

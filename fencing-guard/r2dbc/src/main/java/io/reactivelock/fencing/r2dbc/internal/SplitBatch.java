@@ -25,6 +25,7 @@ import reactor.core.publisher.Mono;
  * </pre>
  */
 final class SplitBatch {
+    /** A marker among the results that ends the batch. The subscriber never sees it. */
     private static final Object STOP = new Object();
 
     private final DriverKind driver;
@@ -92,7 +93,7 @@ final class SplitBatch {
             return Mono.just(STOP);
         }
         return driver == DriverKind.POSTGRESQL
-                ? last.whenRead().filter(Boolean.FALSE::equals).map(hasFailed -> STOP)
+                ? last.whenRead().filter(Boolean.FALSE::equals).map(hasSucceeded -> STOP)
                 : Mono.empty();
     }
 

@@ -203,7 +203,7 @@ final class TrackedRequest extends Flux<Object> {
                 stop();
                 drainBuffer();
             } else {
-                request(1);
+                request(1); // the first signal passes the cancellation on
             }
         }
 

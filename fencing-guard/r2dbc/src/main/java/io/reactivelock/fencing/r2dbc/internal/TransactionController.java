@@ -408,6 +408,7 @@ final class TransactionController {
         return health != Health.GOOD || hasFailedEntryCheck() || current.isUnusable();
     }
 
+    /** Returns whether the transaction is rollback-only for a stale token, or on PostgreSQL for any reason. */
     private boolean hasFailedEntryCheck() {
         Throwable cause = current.rollbackCause();
         return cause instanceof StaleTokenException || (cause != null && !isMySql);

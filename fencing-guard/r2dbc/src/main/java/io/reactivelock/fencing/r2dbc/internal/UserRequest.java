@@ -16,8 +16,10 @@ import org.reactivestreams.Publisher;
  * @param statement the classification of the SQL
  * @param isBound whether the statement has parameters
  * @param returnsKeys whether the application has called {@code returnGeneratedValues}
- * @param parts one request for each binding or SQL string if the driver sends them separately, or else empty
- * @param retry rebuilds the request; null if that is impossible, as when a parameter is a stream
+ * @param parts one request for each binding or SQL string if the driver sends them separately. Empty for a single
+ *     statement, and for a {@code Batch} that stays whole, as when it reads {@code ROW_COUNT()}
+ * @param retry rebuilds an auto-commit statement for a second attempt, after PostgreSQL has rejected its outdated
+ *     prepared statement. Null unless the request is a single statement whose parameters can be sent twice
  */
 record UserRequest(
         Object owner,

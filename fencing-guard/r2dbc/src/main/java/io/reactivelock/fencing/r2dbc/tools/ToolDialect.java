@@ -22,7 +22,7 @@ interface ToolDialect {
 
     CallRunner<Connection> runner();
 
-    /** Returns whether the user's SELECT has a locking clause. */
+    /** Returns whether the SQL contains the keywords of a locking clause, even in a comment or string literal. */
     boolean isLocking(String sql);
 
     /** Runs the user's SELECT under the lock timeout, and restores the previous timeout. */

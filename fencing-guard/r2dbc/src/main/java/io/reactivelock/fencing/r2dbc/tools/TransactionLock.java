@@ -172,7 +172,8 @@ public final class TransactionLock {
     }
 
     /**
-     * Locks the names in a new transaction, and runs the work. Marks in the Context reject nested calls for its keys.
+     * Locks the names in a new transaction, and runs the work. The keys are recorded in the Reactor Context, so that a
+     * nested call for one of them fails instead of waiting for the outer call.
      */
     private <T> Mono<T> inTransaction(
             NameLock locks, Mode mode, Function<? super Connection, ? extends Publisher<? extends T>> work) {

@@ -46,7 +46,7 @@ public final class VersionConflictException extends RuntimeException {
         return expected;
     }
 
-    /** {@return the row's current version, or empty if the row was deleted} */
+    /** {@return the version that was read after the failed write, or empty if the row was deleted} */
     public OptionalLong found() {
         return found == null ? OptionalLong.empty() : OptionalLong.of(found);
     }

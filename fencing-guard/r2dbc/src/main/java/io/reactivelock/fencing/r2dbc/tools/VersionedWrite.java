@@ -119,6 +119,11 @@ public final class VersionedWrite {
         return attempt(connection, dialect.hidesConflicts(), read, change, write);
     }
 
+    /**
+     * Reads, changes and writes the row once.
+     *
+     * @param mayReadSnapshot whether a second read may still show the old version after a concurrent update
+     */
     private static <T> Mono<T> attempt(
             Connection connection,
             boolean mayReadSnapshot,
