@@ -73,7 +73,7 @@ final class NestedLease extends LeaseHandle {
         return Mono.defer(() -> turn.hasEnded() ? Mono.just(false) : change);
     }
 
-    /** Ends only the turn. If the grant is invalid, its own end is about to reach the turn, and reports a loss. */
+    /** Ends only the turn. If the outer lease is no longer valid, the scheduler ends the turn as lost instead. */
     @Override
     public Mono<Boolean> release() {
         return Mono.defer(() -> {

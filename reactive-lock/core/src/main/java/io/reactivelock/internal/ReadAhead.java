@@ -11,8 +11,8 @@ import reactor.util.context.Context;
 
 /**
  * Relays the stream of a nested call to its consumer. A consumer that re-enters the same lock waits for the end of the
- * stream, and the stream waits for its demand. A request that arrives from within an emission therefore lets the
- * stream read ahead of the demand and end. Until then, the demand passes unchanged. (A22)
+ * stream, and the stream waits for its demand. A lock request made inside {@code onNext} therefore lets the stream read
+ * ahead of the demand and end. Until then, the demand passes unchanged. (A22)
  */
 final class ReadAhead<T> extends BaseSubscriber<T> {
     private final Turn turn;
@@ -81,7 +81,10 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
         sink.error(error);
     }
 
-    /** The turn outlasts its stream, and must not keep the consumer and its outer lease reachable. (C9) */
+    /**
+     * Clears the callback. Clears the callback. The turn outlasts its stream, and must not keep the consumer and its
+     * outer lease reachable. (C9)
+     */
     @Override
     protected void hookFinally(SignalType end) {
         progress.readAhead = () -> {};

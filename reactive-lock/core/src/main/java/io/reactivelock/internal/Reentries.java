@@ -20,10 +20,10 @@ import reactor.util.Loggers;
 final class Reentries {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.LockClient");
 
-    /** Limits the memory of an application that derives its groups from lock names. */
+    /** Limits the size of {@code warned}, in case an application derives its groups from lock names. */
     private static final int MAX_WARNINGS = 1_000;
 
-    /** A map instead of a field, so that a lease without re-entries pays nothing. An entry ends with its lease. */
+    /** The scheduler of each re-entered lease, until that lease ends. Other leases need no memory for one. */
     private final Map<NamedLease, TurnScheduler> schedulers = new ConcurrentHashMap<>();
 
     private final Set<String> warned = ConcurrentHashMap.newKeySet();

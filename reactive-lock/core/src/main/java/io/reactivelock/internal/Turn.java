@@ -69,7 +69,7 @@ final class Turn extends TimerEntry implements Subscription {
 
     private record Caller(CoreSubscriber<? super Lease> actual, Lease outer) {}
 
-    /** Tells {@link Reentries} that the outer lease was released during the wait. It never reaches a subscriber. */
+    /** Tells {@link Reentries} that the outer lease was released first. It never reaches the application. */
     static final class Released extends RuntimeException {
         private static final long serialVersionUID = 1L;
 

@@ -29,8 +29,8 @@ import reactor.util.Loggers;
  * a turn or the lease is lost     is lost                     fail with that loss
  * </pre>
  *
- * <p>This object's monitor guards the whole tree. Subscribers are signalled outside it, and on a signal thread, because
- * a long queue of synchronous work would otherwise overflow the stack.
+ * <p>This object's monitor guards the whole tree. Subscribers are signalled outside it. Queued turns resume on a signal
+ * thread, because a long queue of synchronous work would otherwise overflow the stack.
  */
 final class TurnScheduler {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.LockClient");

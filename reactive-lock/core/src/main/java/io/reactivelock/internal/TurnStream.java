@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * here, so that {@link TurnScheduler} can detect and resolve that deadlock. (A22)
  */
 final class TurnStream {
-    /** The most elements that are buffered without demand. It limits the memory for a stream that never ends. */
+    /** The number of buffered elements above which a stream overflows. It limits the memory of an endless stream. */
     static final int MAX_READ_AHEAD = 100_000;
 
     static final String COLLECT_FIRST =

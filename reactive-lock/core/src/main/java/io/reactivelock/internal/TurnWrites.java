@@ -42,7 +42,7 @@ final class TurnWrites implements TurnState {
     private volatile Scope scope = Scope.CALL;
     private volatile Transaction transaction = Transaction.UNWATCHED;
 
-    // The moments of other branches' last commit and write before this turn started, or 0
+    // Before this turn started: the moment of other branches' last commit, and 1 if they wrote; otherwise 0
     private volatile long lastCommitBefore;
     private volatile long lastWriteBefore;
 
@@ -138,7 +138,10 @@ final class TurnWrites implements TurnState {
         }
     }
 
-    /** Skips the calls directly inside a transaction's turn: their advance would wait for that same transaction. */
+    /**
+     * Records the transaction at each enclosing level, except directly inside a turn that lasts for a framework's
+     * transaction: an advance there would wait for that same transaction.
+     */
     @Override
     public void noteUnwatched(Object fence, @Nullable Thread thread) {
         Object owner = Objects.requireNonNullElse(thread, WriteBarrier.NO_THREAD);
@@ -174,7 +177,10 @@ final class TurnWrites implements TurnState {
         }
     }
 
-    /** An enclosing turn that has used no guard has not waited for earlier transactions, so this turn does that. */
+    /**
+     * Returns whether this turn's advance covers the level of {@code enclosing}. An enclosing turn that has used no
+     * guard has not yet waited for earlier transactions.
+     */
     private boolean advancesFor(Turn enclosing) {
         return enclosing == turn || !enclosing.writes.hasUsedFence;
     }
@@ -203,7 +209,10 @@ final class TurnWrites implements TurnState {
         return isShared();
     }
 
-    /** A transaction's turn ends only after the streams inside it, so their consumers wait for that turn too. */
+    /**
+     * Marks this turn as emitting, and each enclosing turn that lasts for a transaction. Such a turn ends only after
+     * the streams inside it, so their consumers wait for it too.
+     */
     @Override
     public void noteEmission() {
         if (!turn.stream.hasEmitted()) {

@@ -24,7 +24,7 @@ record Checkout(
         DriverWait driverWait,
         ReadOnlyMode readOnly) {
 
-    /** Returns the database. It throws for an unsupported product, so a call without a lease must not use it. */
+    /** Returns the database. It throws for an unsupported product, so calls that are not fenced must avoid it. */
     FencedDatabase database() throws SQLException {
         return lazyDatabase.of(delegate);
     }
@@ -38,7 +38,7 @@ record Checkout(
         return isPostgres() && new PgDriver(delegate).isInTransaction();
     }
 
-    /** Asks MySQL whether a transaction is open, by running statements that fail inside one. */
+    /** Asks MySQL whether a transaction is open, with a {@code SET TRANSACTION}, which fails inside one. */
     boolean isInMySqlTransaction() throws SQLException {
         try (Statement probe = delegate.createStatement()) {
             for (String sql : MySqlSessions.REQUIRE_NO_TRANSACTION) {

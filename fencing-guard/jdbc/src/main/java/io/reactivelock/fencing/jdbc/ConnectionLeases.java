@@ -7,7 +7,7 @@ import java.util.List;
 /**
  * Finds the leases that apply to a call on one {@link FencedConnection}. Normally these are the calling thread's. If a
  * lock holder passes the connection to a thread without leases, that thread inherits the holder's, so that its writes
- * are fenced too. The connection's lock guards this object.
+ * are fenced too. Most calls hold the connection's lock.
  */
 final class ConnectionLeases {
 

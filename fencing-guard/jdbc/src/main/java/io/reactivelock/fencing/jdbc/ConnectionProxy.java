@@ -78,7 +78,7 @@ abstract class ConnectionProxy {
     /** Runs a call that takes part in the transaction but has no SQL string, such as {@code setSavepoint}. */
     abstract @Nullable Object runInTransaction(UserStatement effect, Invocation call) throws SQLException;
 
-    /** Runs a call that may use the network, but does not write. */
+    /** Runs a call that may use the network, but changes no table data. */
     abstract @Nullable Object run(CallKind kind, Invocation call) throws SQLException;
 
     /** Runs {@code commit}, {@code rollback}, {@code close}, or an accessor of the auto-commit or read-only mode. */

@@ -25,7 +25,7 @@ import reactor.core.publisher.Mono;
 /**
  * What all connections of one {@link JdbcFencingGuard} share: the driver-independent {@link SqlGuard}, the
  * dead-connection detector, and the record of advanced tokens, which lets a lease advance its fence only once. That
- * record is kept for each {@linkplain JdbcPool#address address}, because a router has several databases.
+ * record is kept for each {@linkplain JdbcPool#address address}, because a routing data source has several databases.
  * {@link LazyDatabase} creates it. Thread-safe.
  */
 final class FencedDatabase {

@@ -33,8 +33,8 @@ import reactor.util.context.Context;
  * check and the commit check. It is the blocking adapter of {@link ApplicationTransaction}, and is called on the
  * application's thread under the connection's lock. Its mutable JDBC state is in {@link TransactionController}.
  *
- * <p>After {@link #finish}, either the driver has no transaction and the application's auto-commit mode, or the
- * connection is evicted.
+ * <p>After {@link #finish}, the connection is either evicted, or back in the application's auto-commit mode with no
+ * open transaction.
  */
 final class FencedTransaction {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
@@ -69,6 +69,7 @@ final class FencedTransaction {
         return rejection(leases, "the transaction began before the lock was taken; take the lock first");
     }
 
+    /** Creates a permanent error that names the last lease's lock. The list must not be empty. */
     static FencingGuardException rejection(List<BoundLease> leases, String reason) {
         String name = FencingGuardException.excerpt(
                 leases.get(leases.size() - 1).lease().name());

@@ -78,7 +78,7 @@ final class GuardSqlExecutor {
             String text = NUMBERED.matcher(numbered).replaceAll(parameter -> {
                 int number = Integer.parseInt(parameter.group(1));
                 if (number > values) {
-                    return "$0"; // part of a literal or a comment
+                    return "$0"; // keeps the matched text, which must be part of a literal or a comment
                 }
                 indexes.add(number - 1);
                 return "?";

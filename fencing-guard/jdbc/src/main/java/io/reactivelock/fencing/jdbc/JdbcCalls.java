@@ -86,7 +86,12 @@ final class JdbcCalls {
         }
     }
 
-    /** Wraps an error of the guard, because frameworks expect only an {@link SQLException} from a JDBC method. */
+    /**
+     * Wraps an error of the guard, because frameworks expect only an {@link SQLException} from a JDBC method. SQLSTATE
+     * 08007 means an unknown outcome, and 40000 a rollback. FG000 (a permanent failure) and FG001 (a stale token) are
+     * the guard's own codes. SQLSTATE 08007 means an unknown outcome, and 40000 a rollback. FG000 (a permanent failure)
+     * and FG001 (a stale token) are the guard's own codes.
+     */
     static SQLException toSqlException(FencingException error) {
         if (error instanceof FencingGuardException failure) {
             return switch (failure.kind()) {

@@ -33,8 +33,8 @@ import reactor.core.publisher.Sinks;
  * DataSource fenced = guard.dataSource();
  * }</pre>
  *
- * <p>The methods of {@link FencingGuard} do not block: they use JDBC on daemon threads of the guard. The methods of this
- * class that access the database block, and throw {@link IllegalStateException} on an event loop. A guard serves one
+ * <p>The methods of {@link FencingGuard} do not block: they use JDBC on daemon threads of the guard. The other instance
+ * methods that access the database block, and throw {@link IllegalStateException} on an event loop. A guard serves one
  * database, is thread-safe, and needs no closing. Create one for each pool.
  */
 public final class JdbcFencingGuard implements FencingGuard {
@@ -47,7 +47,7 @@ public final class JdbcFencingGuard implements FencingGuard {
     }
 
     /**
-     * Statements in a transaction of the guard.
+     * A callback that runs statements in a transaction that the guard begins and ends.
      *
      * @param <T> the type of the result
      */
@@ -56,7 +56,7 @@ public final class JdbcFencingGuard implements FencingGuard {
         /**
          * Runs the statements.
          *
-         * @param connection a connection that ends with the work; it rejects commit and rollback
+         * @param connection a connection that is valid until this method returns; it rejects commit and rollback
          * @return the result
          * @throws SQLException if a statement fails
          */
@@ -102,7 +102,8 @@ public final class JdbcFencingGuard implements FencingGuard {
      * all leases of the thread at its start and at its commit, and a write in auto-commit mode gets its own checked
      * transaction. The next holder terminates the session of a transaction that stays open. A statement is rejected
      * after the loss of a lease, and in a transaction that began before the lock. A rejection is an
-     * {@link SQLException} whose cause is the {@link FencingException}.
+     * {@link SQLException} whose cause is the {@link FencingException}, except that {@code executeQuery} throws a
+     * {@code StaleTokenException} unwrapped.
      *
      * @return the data source for the application; {@code unwrap} reaches the pool
      */
@@ -160,9 +161,9 @@ public final class JdbcFencingGuard implements FencingGuard {
     }
 
     /**
-     * Runs the work in a transaction that begins with the check of a token, for a token that no thread holds. The work
-     * runs on the caller's thread, with a connection of its own. The fence is advanced first, unless this guard has done
-     * that. A {@link FencingException} is thrown as it is.
+     * Runs the work in a transaction that begins by checking a token. The thread does not need to hold a lease. The
+     * work runs on the caller's thread, with a connection of its own. The fence is advanced first, unless this guard
+     * has done that. A {@link FencingException} is thrown as it is.
      *
      * @param resource the resource to write
      * @param token the holder's fencing token

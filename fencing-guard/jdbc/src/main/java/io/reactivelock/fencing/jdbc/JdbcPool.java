@@ -46,6 +46,8 @@ final class JdbcPool implements SqlPool<JdbcSession> {
     private volatile String lastAddress = "";
 
     /**
+     * Creates the adapter without connecting.
+     *
      * @param borrowExecutor the threads that wait for a connection
      */
     JdbcPool(DataSource source, boolean isMySql, FencingGuardOptions options, Executor borrowExecutor) {
@@ -140,7 +142,7 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return error instanceof TimeoutException || error instanceof EOFException ? FenceErrors.LOST : null;
     }
 
-    /** Returns MySQL's error code. A code below 1000 comes from the driver, and counts as a lost connection. */
+    /** Returns MySQL's error code. The driver's own codes (below 1000, or 1220) count as a lost connection. */
     @Override
     public int number(Throwable error) {
         if (state(error) == null) {

@@ -98,7 +98,8 @@ final class LazyDatabase {
     }
 
     /**
-     * Runs an operation once the database is detected. It is assembled immediately, so that invalid arguments throw.
+     * Runs an operation once the database is detected. {@code call} is applied immediately, so that invalid arguments
+     * throw, and again if MySQL is detected later. It must therefore have no side effects.
      */
     <T> Mono<T> call(Function<FencedDatabase, Mono<T>> call) {
         FencedDatabase known = found.get();

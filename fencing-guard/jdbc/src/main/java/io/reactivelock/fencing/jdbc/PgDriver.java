@@ -15,7 +15,8 @@ import org.postgresql.util.ServerErrorMessage;
 
 /**
  * Gives the guard the features of pgjdbc 42.7 that JDBC lacks: the transaction status, {@code autosave} and
- * cancellation. Only this class refers to pgjdbc's types, so an application on MySQL does not need that driver.
+ * cancellation. No other class of this module refers to pgjdbc's types, so an application on MySQL does not need that
+ * driver.
  */
 final class PgDriver {
     private final BaseConnection connection;

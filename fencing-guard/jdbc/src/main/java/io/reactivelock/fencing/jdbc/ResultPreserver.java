@@ -139,8 +139,8 @@ final class ResultPreserver {
     }
 
     /**
-     * Saves the statement's diagnostics, and runs the guard's step after it. If both have failed, the statement's error
-     * wins, except for a batch, whose update counts would be wrong after a rejected commit.
+     * Saves the statement's diagnostics, and runs the guard's step after it. If both fail, the statement's error wins.
+     * A {@code BatchUpdateException} is replaced, because its update counts may be wrong after a failed commit.
      *
      * @param failure the statement's error, which the caller rethrows, or null
      */

@@ -18,7 +18,7 @@ import reactor.util.Loggers;
 /**
  * Cancels a running statement when one of its leases is lost, so that it releases its row locks. The executing thread
  * passes it to {@link ThreadLeases#shielded}, and closes it afterwards. A cancel request can reach the server before
- * the statement does, so a guard thread repeats the request until then. (W2)
+ * the statement does, so a guard thread repeats the request until the statement returns. (W2)
  */
 final class StatementCanceller implements Consumer<BoundLease>, AutoCloseable {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * a transaction from before the lock   is rejected; the commit of that transaction is checked
  * </pre>
  *
- * <p>A statement without a lease joins a fenced transaction if one is open. Otherwise it goes straight to the driver.
+ * <p>A statement without a lease joins a fenced transaction if one is open. Otherwise it goes straight to the driver. A
+ * nested lock call may also join the unfenced transaction of its outer call.
  */
 record StatementRunner(Checkout checkout, TransactionController transactions, ResultPreserver results) {
     /** The start of JDBC's escape syntax for a procedure call, which the guard's SQL parser does not understand. */
@@ -136,7 +137,7 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
     }
 
     /**
-     * Sends SQL without a check. It looks only at the first keyword, because the database may be an unsupported one.
+     * Sends SQL without a check. It does not use the dialect's parser, because the database may be an unsupported one.
      */
     private @Nullable Object executeUnfenced(List<String> sql, Invocation call) throws SQLException {
         String verb = StatementText.verb(sql.isEmpty() ? "" : sql.get(sql.size() - 1));

@@ -35,7 +35,7 @@ final class TransactionController {
     /** Whether statements without a lease have left a transaction open. */
     private enum Unfenced {
         NONE,
-        /** A script or procedure may have begun one. The first call under a lease finds out. */
+        /** SQL such as {@code BEGIN}, a script or a procedure may have left one open. It is checked when needed. */
         POSSIBLE,
         OPEN
     }
@@ -63,7 +63,7 @@ final class TransactionController {
     /** Whether the application's last {@code setAutoCommit(true)} failed, because its implicit commit was rejected. */
     private boolean restoresAutoCommitOnClose;
 
-    /** Whether a stale holder's statement was rejected. It may have been the one that resets the session. */
+    /** Whether a stale holder's statement was rejected. It may have been cleanup, such as {@code RESET ROLE}. */
     private boolean evictsOnClose;
 
     TransactionController(Checkout checkout) {

@@ -50,7 +50,10 @@ public final class KnownTurns {
         return turns;
     }
 
-    /** Returns the turns of a call. Inside a turn, a caller can also present the outer lease's token, or a copy. */
+    /**
+     * Returns the token's own turn, and the Context's turns that share its token. Inside a turn, a caller can also
+     * present the outer lease's token, or a copy.
+     */
     public static List<TurnState> of(FencingToken token, ContextView context) {
         TurnState own = of(token);
         List<TurnState> around = in(context);
@@ -66,8 +69,9 @@ public final class KnownTurns {
     }
 
     /**
-     * Names the branch that makes a nested call: a thread of blocking code, or the context of a framework's transaction.
-     * The calls of one branch are sequential unless they overlap. A call without a branch may be parallel to any other.
+     * Names the branch that makes a nested call: a thread of blocking code, or the context of a framework's
+     * transaction. Calls of one branch count as sequential, unless one has to queue behind another. A call without a
+     * branch may be parallel to any other.
      */
     public static Context inBranch(Context context, Object branch) {
         return context.put(BRANCH, branch);
@@ -77,7 +81,7 @@ public final class KnownTurns {
         return context.getOrDefault(BRANCH, null);
     }
 
-    /** Returns the present moment in the order of the commits of all turns. */
+    /** Returns the current value of a logical clock that counts the commits of all turns. */
     public static long moment() {
         return COMMITS.get();
     }

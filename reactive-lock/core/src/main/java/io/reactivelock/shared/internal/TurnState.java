@@ -32,7 +32,7 @@ public interface TurnState {
     /** Records a commit. Call it before the action that {@link #beginWrite} returned. */
     void noteCommit();
 
-    /** Returns whether another branch has begun a write, and so may have committed where no guard sees it. */
+    /** Returns whether another branch began a write before this turn started, and so may have committed unseen. */
     boolean followsWrite();
 
     /** Returns whether another branch has committed between a {@link KnownTurns#moment} and the start of this turn. */
@@ -52,8 +52,8 @@ public interface TurnState {
     void noteUnwatched(Object fence, @Nullable Thread owner);
 
     /**
-     * Returns whether this turn must advance again, because of {@link #noteUnwatched}. That holds for each guard, because
-     * an adapter can have another key for the same fence.
+     * Returns whether this turn must advance again, because of {@link #noteUnwatched}. The answer applies to all
+     * guards, because an adapter may use a different key for the same fence.
      */
     boolean awaitsAdvance();
 
@@ -67,7 +67,8 @@ public interface TurnState {
     void noteWatched();
 
     /**
-     * Lets a task on another thread make nested calls inside a transaction's turn, which can outlast the transaction.
+     * Lets a task on another thread make nested calls inside a transaction's turn. Those calls can outlast the
+     * transaction.
      *
      * @return false if no guard would keep them away from the uncommitted writes of that transaction
      */
