@@ -15,8 +15,8 @@ import reactor.util.Loggers;
 import reactor.util.retry.Retry;
 
 /**
- * Runs the calls of the PostgreSQL or MySQL lock backend, with a reply timeout and a retry after a lost connection.
- * Each backend has a subclass that classifies its database's errors.
+ * Runs the calls of the PostgreSQL or MySQL lock backend, with a reply timeout. A call on the pool is retried after a
+ * lost connection. Each backend has a subclass that classifies its database's errors.
  *
  * <p>Most calls borrow a connection from the application's pool. Renewals and notifications use a
  * {@link DedicatedConnection}, because they must not wait for an exhausted pool. A call that has been sent runs to
@@ -40,6 +40,8 @@ public abstract class BackendConnections {
     private final IdleConnectionValidator idleValidator = new IdleConnectionValidator(this::ping);
 
     /**
+     * Creates an instance without opening a connection.
+     *
      * @param direct opens connections outside the pool: the dedicated one, and those that interrupt a statement
      */
     @SuppressWarnings("this-escape") // the dedicated connection calls back only after its first statement
@@ -59,7 +61,7 @@ public abstract class BackendConnections {
     /** Returns whether the error means that the connection was closed, so that another connection may succeed. */
     protected abstract boolean isLost(Throwable error);
 
-    /** Stops the statement that the server is still running for a connection that the client has closed. (G12) */
+    /** Tries to stop the statement that the server may still be running for a closed connection. (G12) */
     protected abstract Mono<Void> interrupt(Connection closed);
 
     public final Duration replyTimeout() {

@@ -13,7 +13,7 @@ import java.time.Duration;
 public record BackendTimes(Duration claimTime, Duration replyTimeout) {
     public static final BackendTimes DEFAULT = new BackendTimes(Duration.ofSeconds(1), Duration.ofSeconds(5));
 
-    /** A waiter that gets no notifications polls this often, so that it does not miss a hand-off. */
+    /** How many times per claim time a waiter without notifications polls, so that it does not miss a hand-off. */
     private static final int POLLS_PER_CLAIM_TIME = 8;
 
     public BackendTimes {
@@ -39,7 +39,7 @@ public record BackendTimes(Duration claimTime, Duration replyTimeout) {
         return min(claimTime.dividedBy(POLLS_PER_CLAIM_TIME), checkInterval);
     }
 
-    /** Checks the time for which a lock name must have been unused before its row is deleted. */
+    /** Validates the period for which a lock name must have been unused before its row is deleted. */
     public static Duration requireUnused(Duration unused) {
         return Checks.inRange("unused", unused, Duration.ofMinutes(1), Duration.ofDays(36_500));
     }

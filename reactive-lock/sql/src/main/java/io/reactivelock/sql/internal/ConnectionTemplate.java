@@ -46,6 +46,8 @@ public class ConnectionTemplate<B extends Borrowed> {
     private final ReplyTimeouts timeouts;
 
     /**
+     * Creates a template for one source of connections.
+     *
      * @param acquire borrows one connection for each subscription
      * @param timeouts limits the wait for a connection, which then fails with a {@link NoConnectionException}
      */
@@ -116,7 +118,7 @@ public class ConnectionTemplate<B extends Borrowed> {
         private final Context context;
         private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
-        /** The timeout of the work. The checkout itself serves as the timeout for the connection. */
+        /** The timeout of the work. The checkout itself is the timeout of the wait for a connection. */
         private final ReplyTimeouts.Wait workDeadline = new ReplyTimeouts.Wait() {
             @Override
             protected void expired() {
@@ -125,7 +127,9 @@ public class ConnectionTemplate<B extends Borrowed> {
         };
 
         private volatile @Nullable B borrowed;
+        /** Completes when the abort after a missed deadline has finished. The release waits for it. */
         private volatile Mono<Void> aborted = Mono.empty();
+
         private @Nullable T value;
         private int deadConnections;
 

@@ -39,8 +39,10 @@ public final class DedicatedConnection {
     private final AtomicReference<@Nullable CompletableFuture<Connection>> current = new AtomicReference<>();
 
     /**
+     * Creates an instance without opening the connection.
+     *
      * @param isUnusable returns whether the error of a statement, or its timeout, requires a new connection
-     * @param interrupt stops the statement that the server is still running for a closed connection
+     * @param interrupt tries to stop the statement that the server may still be running for a closed connection
      */
     public DedicatedConnection(
             ConnectionFactory factory,
@@ -63,7 +65,10 @@ public final class DedicatedConnection {
                 .onErrorMap(e -> new NoConnectionException(e instanceof TimeoutException ? null : e));
     }
 
-    /** Runs a statement on a connection from {@link #get}, with the timeout. Cancelling does not stop the statement. */
+    /**
+     * Queues a statement on a connection from {@link #get}. Its timeout starts when it leaves the queue. Cancelling
+     * does not stop the statement.
+     */
     public <T> Mono<T> send(Connection connection, Mono<T> statement) {
         Mono<T> answered = timeouts.limit(statement)
                 .doOnError(TimeoutException.class, timeout -> PooledConnections.reset(connection))

@@ -26,6 +26,7 @@ import reactor.core.scheduler.Schedulers;
  * the attempt, because a late duplicate could acquire the lock again after its release.
  */
 public final class HandOffClaimer {
+    /** Divides the claim time to get the delay before the fallback to the dedicated connection. */
     private static final int CLAIM_TIME_DIVISOR = 8;
 
     /**

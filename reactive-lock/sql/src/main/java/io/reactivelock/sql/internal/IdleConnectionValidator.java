@@ -40,7 +40,9 @@ public final class IdleConnectionValidator {
     }
 
     /**
-     * @param tests returns one test for each group of connections that the pool keeps separate
+     * Creates a validator for a pool that keeps separate groups of connections.
+     *
+     * @param tests returns one test for each group
      */
     public IdleConnectionValidator(Supplier<List<Test>> tests) {
         this.tests = tests;

@@ -39,6 +39,7 @@ public final class MySqlSessions {
      */
     public static final String NO_EFFECT = "DO 0";
 
+    /** Selects the auto-commit mode, whether the binary log is statement-based, and the address. */
     private static final String SETTINGS_QUERY = "SELECT CONCAT_WS(' ', @@session.autocommit + 0,"
             + " @@log_bin AND @@session.binlog_format = 'STATEMENT', " + MySqlAddress.SQL + ")";
 
@@ -79,7 +80,8 @@ public final class MySqlSessions {
     }
 
     /**
-     * Turns auto-commit on, and emits whether it was off. Fails with {@link #TRANSACTION_IN_PROGRESS} if a transaction is open.
+     * Turns auto-commit on, and emits whether it was off. Fails with {@link #TRANSACTION_IN_PROGRESS} if it has to
+     * change the mode while a transaction is open.
      *
      * @param isReportedOff whether the driver sees no auto-commit, or an open transaction
      */

@@ -14,7 +14,9 @@ final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnectio
     private final ReplyTimeouts closeTimeouts;
 
     /**
-     * @param acquireTimeouts limits the wait for a connection, which then fails with a {@link NoConnectionException}
+     * Creates a template that borrows from {@code pool}.
+     *
+     * @param acquireTimeouts limits the wait for a connection, and separately the work of {@code withDeadline}
      * @param closeTimeouts limits the wait for a connection to close
      */
     R2dbcConnectionTemplate(ConnectionFactory pool, ReplyTimeouts acquireTimeouts, ReplyTimeouts closeTimeouts) {
@@ -27,8 +29,9 @@ final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnectio
     }
 
     /**
-     * Runs work on a borrowed connection. The work gets as much time as the wait for the connection. If it takes
-     * longer, its connection is aborted and the call fails with a {@code TimeoutException}.
+     * Runs work on a borrowed connection. The work gets a full period of {@code acquireTimeouts}, however long it has
+     * waited for the connection. If it takes longer, its connection is aborted and the call fails with a
+     * {@code TimeoutException}.
      */
     <T> Mono<T> withDeadline(Function<BorrowedConnection, Mono<T>> work) {
         return withConnection(work, timedOut -> PooledConnections.abort(timedOut.connection(), closeTimeouts));
@@ -37,8 +40,8 @@ final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnectio
     /**
      * Like {@link #withDeadline(Function)}, with two callbacks for a timeout. Neither may fail.
      *
-     * @param beforeAbort inspects the connection while its socket is still open; must be quick
-     * @param afterAbort stops the statement on the server, before the pool may replace the connection
+     * @param beforeAbort checks for lost packets while the socket is still open; must be quick
+     * @param afterAbort tries to stop the statement on the server, before the pool may replace the connection
      */
     <T> Mono<T> withDeadline(
             Function<BorrowedConnection, Mono<T>> work,

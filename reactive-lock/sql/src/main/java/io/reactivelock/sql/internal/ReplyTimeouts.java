@@ -46,7 +46,7 @@ public final class ReplyTimeouts {
     }
 
     /**
-     * Like {@link #limit}, but saves a copy of the Context for a source that already ignores {@code onErrorContinue}.
+     * Like {@link #limit}, but avoids copying the Context, for a source that already ignores {@code onErrorContinue}.
      */
     public <T> Mono<T> limitOnly(Mono<T> source) {
         return new MonoReplyTimeout<>(source, this);

@@ -19,6 +19,7 @@ import reactor.core.publisher.Mono;
  * the lock client retries them.
  */
 public abstract class RowRenewal {
+    /** Whether a batch is currently renewing its skipped leases on the pool. */
     private final AtomicBoolean isWaiting = new AtomicBoolean();
 
     /** What a batch did with one lease. {@code SKIPPED} means that another session had locked its row. */

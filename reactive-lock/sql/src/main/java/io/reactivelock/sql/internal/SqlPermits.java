@@ -33,7 +33,8 @@ public abstract class SqlPermits implements LockBackend, WaitQueue {
     }
 
     /**
-     * Runs the lock backend's cleanup. With a prefix it does nothing, because a prefix selects only exclusive locks.
+     * Runs the lock backend's cleanup, which also deletes unused permit rows. With a prefix it does nothing, because a
+     * prefix selects only exclusive locks.
      */
     @Override
     public final Mono<Boolean> forgetUnused(String prefix, Duration unused) {

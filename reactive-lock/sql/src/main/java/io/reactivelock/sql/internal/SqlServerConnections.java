@@ -64,7 +64,7 @@ public final class SqlServerConnections {
         return use(connection -> rows(connection, bounded, bind, read)).flatMapIterable(rows -> rows);
     }
 
-    /** Runs a statement without parameters. */
+    /** Runs a statement without parameters, and without setting the lock timeout. */
     public Mono<Void> execute(String sql) {
         return use(connection -> rows(connection, sql, statement -> statement, row -> true))
                 .then();

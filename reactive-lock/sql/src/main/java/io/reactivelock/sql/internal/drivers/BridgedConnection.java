@@ -24,7 +24,8 @@ public interface BridgedConnection extends Connection {
     Mono<Void> cancelRequest();
 
     /**
-     * Returns the {@code NOTIFY} payloads of a PostgreSQL channel until the connection closes, if the driver has them.
+     * Returns the {@code NOTIFY} payloads of a PostgreSQL channel until the connection closes, or empty if the driver
+     * does not expose notifications.
      */
     Optional<Flux<String>> notifications(String channel);
 

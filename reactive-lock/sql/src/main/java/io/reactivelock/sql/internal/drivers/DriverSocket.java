@@ -28,7 +28,8 @@ public interface DriverSocket {
 
     /**
      * Enables TCP keep-alive, so that the operating system fails the connection after 30 s without a packet from the
-     * peer. Returns an action that restores the previous socket options.
+     * peer. That timing needs platform support, and applies only while no sent data is unacknowledged. Returns an
+     * action that restores the previous socket options.
      */
     Runnable keepAlive();
 

@@ -18,7 +18,7 @@ interface JdbcDriver {
     /** Returns the type of the driver's connections. */
     ForeignType connectionType();
 
-    /** Returns the current socket, or null after a close. It does not wait for a running statement. */
+    /** Returns the current socket, which may be null after a close. It does not wait for a running statement. */
     @Nullable
     Socket socket(Connection connection) throws ReflectiveOperationException;
 

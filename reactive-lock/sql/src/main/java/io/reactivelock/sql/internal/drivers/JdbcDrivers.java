@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
  * call them from any thread.
  *
  * <p>A {@code connection} parameter is the driver's connection, without any pool proxy. Each method finds its
- * {@link JdbcDriver}. If the driver is unknown or lacks a member, the method warns once and falls back to a default.
+ * {@link JdbcDriver}. If the driver is unknown or lacks a member, the method falls back to a default, usually with a
+ * one-time warning.
  */
 public final class JdbcDrivers {
     private static final List<JdbcDriver> ALL =

@@ -22,7 +22,7 @@ public record JdbcSocket(Socket socket) implements DriverSocket {
 
     private static final Logger LOG = Loggers.getLogger(JdbcSocket.class);
 
-    /** Returns the socket of an unwrapped connection, or empty if it is closed or the socket is inaccessible. */
+    /** Returns the socket of an unwrapped connection, or empty if the driver has none or hides it. */
     public static Optional<DriverSocket> of(Connection connection) {
         return DriverParts.SOCKET
                 .reach(connection, () -> JdbcDrivers.of(connection).socket(connection))

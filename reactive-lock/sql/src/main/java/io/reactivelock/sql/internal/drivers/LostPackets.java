@@ -25,6 +25,7 @@ import reactor.core.scheduler.Schedulers;
 public final class LostPackets {
 
     private static final List<Path> TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
+    /** The value of the {@code st} column for an established connection. */
     private static final String ESTABLISHED = "01";
 
     /** The count for each socket. If sockets with different addresses have the same ports, the lowest count wins. */

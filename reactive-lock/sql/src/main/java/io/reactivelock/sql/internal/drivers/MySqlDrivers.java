@@ -10,7 +10,7 @@ import reactor.core.publisher.Mono;
 /**
  * Workarounds and option lookups for r2dbc-mysql and r2dbc-mariadb. The lock backends and the guard call them from any
  * thread, with pooled or plain connections. If a wrapper or an unsupported version hides a driver's member, the method
- * warns once and continues without it.
+ * continues without it, usually with a one-time warning.
  */
 public final class MySqlDrivers {
 

@@ -6,8 +6,8 @@ import java.util.List;
 
 /**
  * Identifies the R2DBC driver behind a connection, and inspects the connection through its {@link R2dbcDriver}. The
- * guard uses the answers to skip work that only wrappers or reconnecting drivers need. Drivers are recognised by
- * package name, because each of them is optional. Thread-safe.
+ * guard uses the answers to skip work that only wrappers or reconnecting drivers need, and the lock backends read the
+ * session id. Drivers are recognised by package name, because each of them is optional. Thread-safe.
  */
 public final class R2dbcDrivers {
     private static final List<R2dbcDriver> ALL = List.of(
@@ -30,7 +30,10 @@ public final class R2dbcDrivers {
         return R2dbcMariaDbInternals.DRIVER.owns(object);
     }
 
-    /** Returns whether anything other than r2dbc-pool wraps the driver's connection, or the driver is unknown. */
+    /**
+     * Returns whether anything other than r2dbc-pool wraps the driver's connection, or the driver is not one for
+     * PostgreSQL, MariaDB or MySQL. It is therefore true for SQL Server.
+     */
     public static boolean hasWrapper(Object connection) {
         if (connection.getClass().getName().startsWith("io.r2dbc.pool.") && connection instanceof Wrapped<?> pooled) {
             return hasWrapper(pooled.unwrap());

@@ -19,7 +19,8 @@ import reactor.util.Loggers;
  *
  * <p>{@link Connection#abort} alone does not evict: most pools forward it and hand out the dead connection again, and a
  * driver with failover reconnects. {@link #evict} therefore closes the physical connection permanently, and notifies
- * the pool through its {@link PoolKind}. An unknown pool is shown an abort and a failed statement instead. (G10)
+ * the pool through its {@link PoolKind}. For an unknown pool, it aborts the handle and runs a failing statement on it,
+ * so that the pool may notice. (G10)
  */
 public final class JdbcConnections {
     private static final Logger LOG = Loggers.getLogger(JdbcConnections.class);

@@ -56,7 +56,7 @@ interface PoolKind {
         return false;
     }
 
-    /** Returns whether the pool's settings leave a set-up statement uncommitted. This decides only about a warning. */
+    /** Returns whether the pool's settings leave a set-up statement uncommitted. It is used only for a warning. */
     default boolean hasUncommittedSetUp(Object pool) {
         return false;
     }

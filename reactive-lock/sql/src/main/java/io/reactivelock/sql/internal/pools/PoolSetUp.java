@@ -32,7 +32,7 @@ public final class PoolSetUp {
 
     /**
      * Commits the pool's set-up transaction, as the first commit of any borrower would. A transaction that has written
-     * data stays open, with a warning.
+     * data stays open, with a warning. If the server cannot tell whether it has, the transaction is rolled back.
      *
      * @param connection a connection that was just borrowed from {@code source}; it is closed if this method fails
      * @return the same connection
