@@ -55,7 +55,7 @@ public final class AdvanceRegistry<G> {
         }
     }
 
-    /** Records that the writes under a token's lease must be checked. The first guard of each database counts. */
+    /** Records that the writes under a token's lease must be checked. Keeps only each database's first guard. */
     void noteFenced(FencingToken token, G guard, FencingGuardOptions options) {
         if (guardOf(token) == null) {
             KnownTokens.addFact(token, new Fenced(this, guard, options));

@@ -122,8 +122,8 @@ public final class ApplicationTransaction<C> {
     }
 
     /**
-     * Waits for the requests of earlier statements and rejects further ones. Call it before SQL that ends the
-     * transaction.
+     * Waits for the requests of earlier statements and rejects further ones. Then installs a new barrier. Call it
+     * before SQL that ends the transaction.
      */
     public Mono<Void> renewBarrier() {
         return barrier.close().then(Mono.fromRunnable(() -> barrier = newBarrier(UserStatement.NONE)));
@@ -174,8 +174,8 @@ public final class ApplicationTransaction<C> {
     }
 
     /**
-     * Emits the tokens to which this database's fences have not advanced. Another pool may lead to the same database,
-     * so only a query can tell. The session must be in auto-commit mode.
+     * Emits the tokens that differ from their fences in this database, which includes stale ones. Another pool may lead
+     * to the same database, so only a query can tell. The session must be in auto-commit mode.
      */
     public Mono<SortedMap<String, FencingToken>> missingTokens(SortedMap<String, FencingToken> tokens) {
         return guardStep(new FenceReader(monitored, fence::highestToken)
@@ -254,7 +254,7 @@ public final class ApplicationTransaction<C> {
      * if such a call has ended, or if the transaction's snapshot is too old. The caller must subscribe at once.
      *
      * @param sender the Context with the leases of the code that sends the statement
-     * @param owner the thread of blocking code, or null if the connection belongs to its borrower
+     * @param owner the calling thread on JDBC, or null if the nested calls in the borrower's Context own the connection
      */
     public Mono<Void> admit(
             ContextView sender, UserStatement statement, boolean isAutoCommitStatement, @Nullable Thread owner) {
@@ -505,7 +505,10 @@ public final class ApplicationTransaction<C> {
                 : error;
     }
 
-    /** Waits for the running requests and rolls back. After an error, the connection is unusable. */
+    /**
+     * Waits for the running requests and rolls back, unless the connection is unusable. Any error makes it unusable,
+     * but a lost connection is not reported.
+     */
     public Mono<Void> rollBack(Mono<Void> driverCall) {
         sessionState.choseLevel(null);
         Mono<Void> rollBack = monitored

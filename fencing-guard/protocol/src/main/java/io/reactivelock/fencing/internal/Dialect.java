@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Everything that differs between PostgreSQL and MySQL: error codes, transaction control and the reading of SQL. A
- * dialect knows no driver. {@link SqlPool#dialect} creates it, and all calls of a {@link CallRunner} share it, so it
- * must be thread-safe. A {@code description} names the operation in error messages.
+ * The parts of the protocol that differ between PostgreSQL and MySQL: error codes, transaction control and the
+ * classification of SQL. A dialect knows no driver. {@link SqlPool#dialect} creates it, and all calls of a
+ * {@link CallRunner} share it, so it must be thread-safe. A {@code description} names the operation in error messages.
  */
 public interface Dialect {
     /** Translates a failure to get a connection. */

@@ -107,7 +107,7 @@ public final class FencedLeases<C> {
     /**
      * The fenced leases, one for each enclosing lock, that the borrower of a connection holds.
      *
-     * @param guard the guard that has advanced the first lease
+     * @param guard the guard that has fenced the first of the tokens
      * @param tokens the tokens in the order of their resources, in which all callers lock the fences (E15)
      */
     public record Chain<C>(SqlGuard<C> guard, SortedMap<String, FencingToken> tokens, Context context) {

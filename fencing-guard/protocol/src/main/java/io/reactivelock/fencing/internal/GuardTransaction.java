@@ -52,6 +52,7 @@ public final class GuardTransaction<C> {
      *
      * @param description the description of the operation, for error messages
      * @param open begins the transaction, and emits whether the work must run
+     * @param commit commits the transaction; its value is ignored
      */
     public record Plan(
             String description,
@@ -120,7 +121,10 @@ public final class GuardTransaction<C> {
         checked = token;
     }
 
-    /** Reports work that fails on a lost connection as a transient error of the guard. */
+    /**
+     * Reports failed work as a transient error of the guard if its rollback fails too, which indicates a lost
+     * connection. This does not apply after a cancel request.
+     */
     void translateConnectionLoss() {
         translatesConnectionLoss = true;
     }
@@ -135,7 +139,7 @@ public final class GuardTransaction<C> {
         return current != null && !current.isRevoked();
     }
 
-    /** Rejects the work's COMMIT and ROLLBACK statements before they are sent. */
+    /** Rejects the work's SQL before it is sent, if it obviously commits or rolls back. */
     void rejectTransactionControl() {
         rejectsTransactionControl = true;
     }

@@ -66,6 +66,8 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
     /**
      * Sends keep-alives while the lease is valid and the transaction is open. They have no reply timeout, because they
      * queue behind the work's statements, and {@code cache()} lets one that is in flight finish after disposal.
+     *
+     * @param isOpen tells from a reply to {@code sql} whether the transaction is still open
      */
     public Disposable start(ReplyTimeouts timer, SqlSession<?> session, String sql, Predicate<Reply> isOpen) {
         HolderSilence allowed = silence;

@@ -113,7 +113,7 @@ public final class MonitoredSession<C> extends Borrowed {
         return lacksGuard;
     }
 
-    /** Returns whether no work or statement of a user has run. */
+    /** Returns whether the call has not yet reached the user's work or statement. */
     boolean isRetryable() {
         return isRetryable;
     }
@@ -139,6 +139,7 @@ public final class MonitoredSession<C> extends Borrowed {
         return withRow(send(statement));
     }
 
+    /** Treats a reply as lost unless it has exactly one row. */
     public Mono<Reply> withRow(Mono<Reply> request) {
         return request.flatMap(reply -> reply.rows().size() == 1
                 ? Mono.just(reply)
@@ -195,13 +196,16 @@ public final class MonitoredSession<C> extends Borrowed {
         return Optional.ofNullable(pinnedSession);
     }
 
-    /** Asks the server to stop the running statement. */
+    /** Asks the server to stop the running statement. {@code isLast} means that the connection closes next. */
     Mono<Void> interrupt(boolean isLast) {
         return Mono.defer(() -> dialect.interrupt(this, isLast))
                 .timeout(isLast ? ConnectionTemplate.INTERRUPT_TIMEOUT : timeouts.length());
     }
 
-    /** Returns a template for a second connection, for use while this one is busy or gone. */
+    /**
+     * Returns a template for a second connection, for use while this one is busy or gone. On JDBC and Vert.x, using it
+     * discards this connection.
+     */
     public ConnectionTemplate<MonitoredSession<C>> secondConnection() {
         return template(session.openSecondSession(), dialect, new ReplyTimeouts(ConnectionTemplate.INTERRUPT_TIMEOUT));
     }

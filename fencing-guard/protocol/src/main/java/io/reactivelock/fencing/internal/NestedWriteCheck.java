@@ -18,7 +18,7 @@ import reactor.util.context.ContextView;
  * @param resource the resource that is being written
  */
 public record NestedWriteCheck(Object database, String resource) {
-    /** Adds the mark to the Context of the work. */
+    /** Marks the Context of the work with this key. */
     public <C, T> Function<C, Publisher<T>> mark(Function<? super C, ? extends Publisher<? extends T>> work) {
         return connection -> mark(work.apply(connection), true);
     }

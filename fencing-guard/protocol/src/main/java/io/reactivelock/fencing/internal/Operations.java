@@ -19,7 +19,10 @@ public interface Operations {
     /** Deletes up to {@code limit} old ids of a consumer, or of all consumers for null, and emits their number. */
     Mono<Long> forget(@Nullable String consumer, Duration age, int limit);
 
-    /** Returns whether {@link Operation#open} failed only because another waiting attempt came first. */
+    /**
+     * Returns whether {@link Operation#open} may have lost a race with another attempt, and can be retried. That shows
+     * as a serialization failure on PostgreSQL, and as a deadlock on MySQL.
+     */
     boolean isOvertaken(Throwable error);
 
     /** The statements of one id. */
@@ -33,10 +36,10 @@ public interface Operations {
         /** Begins a transaction without a fence, and does the job of {@link #begin} in the same round trip. */
         Mono<Start> open(GuardTransaction<?> transaction, Isolation level);
 
-        /** Stores the result, or fails. */
+        /** Stores the result, or fails if it has more than {@code maxResult} characters. */
         Mono<?> store(MonitoredSession<?> monitored, String result, int maxResult);
 
-        /** Stores the result of a transaction at any level, with its commit if that saves a round trip. */
+        /** Stores the result of a transaction at any isolation level, with its commit if that saves a round trip. */
         Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult);
 
         /** Emits the committed result, if there is one. It waits for no attempt, and needs no transaction. */

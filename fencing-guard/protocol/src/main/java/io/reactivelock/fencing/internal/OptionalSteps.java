@@ -16,8 +16,8 @@ public final class OptionalSteps {
     }
 
     /**
-     * Like {@code first.then(Mono.defer(next))}, but calls {@code next} at once if the first step is empty. Therefore
-     * call it only during a subscription.
+     * Like {@code first.then(Mono.defer(next))}, but calls {@code next} at once if {@code first} is the
+     * {@code Mono.empty()} singleton. Therefore call it only during a subscription.
      */
     public static <T> Mono<T> then(Mono<Void> first, Supplier<Mono<T>> next) {
         return isNothing(first) ? next.get() : first.then(Mono.defer(next));

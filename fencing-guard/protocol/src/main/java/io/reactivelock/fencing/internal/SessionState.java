@@ -97,7 +97,7 @@ public final class SessionState {
         return mayHaveLeftSchema;
     }
 
-    /** Returns the quoted schema of the guard, or null if this borrower has not asked yet. */
+    /** Returns the quoted schema of the guard, or null if it has not been found during this checkout. */
     @Nullable
     String schema() {
         return schema;

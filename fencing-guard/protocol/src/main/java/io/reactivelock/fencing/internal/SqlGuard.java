@@ -77,7 +77,7 @@ public final class SqlGuard<C> {
     /**
      * Creates a guard for a client whose own connections are not fenced.
      *
-     * @param chains the leases that each write enters besides its own, if its Context has them
+     * @param chains records the fenced leases, so that each write also checks the other ones in its Context
      */
     public SqlGuard(Object database, CallRunner<C> runner, LeaseLookup leases, FencedLeases<C> chains) {
         this.database = database;
@@ -221,7 +221,7 @@ public final class SqlGuard<C> {
                 .onErrorStop(); // G11
     }
 
-    /** Runs the work in a guarded transaction, and at most once for an operation that is not null. */
+    /** Runs the work in a guarded transaction. With an operation id, the work commits at most once. */
     public <T> Mono<T> write(
             String resource,
             FencingToken token,
@@ -352,8 +352,8 @@ public final class SqlGuard<C> {
     }
 
     /**
-     * Frees the fence for the next attempt after a lock timeout. That can terminate another session, so the caller
-     * needs a valid lease, which proves that the earlier holder has lost the lock. (E13)
+     * Tries to free the fence for the next attempt after a lock timeout. That can terminate another session, so the
+     * caller needs a valid lease, which proves that the earlier holder has lost the lock. (E13)
      */
     <T> Mono<T> terminateStuckHolderOnTimeout(Mono<T> call, String resource, FencingToken token) {
         return call.onErrorResume(

@@ -21,7 +21,7 @@ public final class SqlOnce<C> {
     /** The number of ids that one transaction deletes. A small batch keeps their rows locked only briefly. */
     private static final int BATCH_SIZE = 1_000;
 
-    /** How often a waiting attempt starts again because another one came first. Each time, an attempt has failed. */
+    /** The maximum number of retries for an attempt that loses the race for its id to another one. */
     private static final int MAX_RETRIES = 100;
 
     private static final String WITHOUT_ID = "work without an operation id";
@@ -121,7 +121,7 @@ public final class SqlOnce<C> {
 
     /**
      * Like {@link #remember}, for a request handler that knows nothing of this transaction. The transaction has the
-     * session's isolation level, and rejects a statement that would end it.
+     * session's isolation level, and rejects SQL that would obviously end it.
      */
     public Mono<String> serve(String operation, BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
         Operations.Operation id = ids.apply(operation);

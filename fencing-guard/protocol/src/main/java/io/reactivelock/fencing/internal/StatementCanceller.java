@@ -52,7 +52,7 @@ final class StatementCanceller {
 
     /**
      * Stops the requests, and completes after the last one. A request names a session and no statement, so a late one
-     * would stop whatever runs there next, even for another borrower.
+     * would stop whatever runs there next, even for another borrower. On an unusable connection, it waits only briefly.
      */
     Mono<Void> end() {
         Mono<Void> started;

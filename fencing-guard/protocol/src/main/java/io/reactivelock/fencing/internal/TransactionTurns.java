@@ -50,7 +50,7 @@ final class TransactionTurns {
      *
      * @param senderTurns the turns of the code that sends the statement
      * @param ownerTurns the turns that own the connection
-     * @param owner the thread of blocking code, or null if the connection belongs to its borrower
+     * @param owner the calling thread on JDBC, or null if the turns in the borrower's Context own the connection
      */
     void admit(
             List<TurnState> senderTurns,
@@ -112,7 +112,7 @@ final class TransactionTurns {
         snapshot = Math.min(snapshot, moment);
     }
 
-    /** Returns whether a statement of some turns may read from a snapshot that lacks the commit of another branch. */
+    /** Returns whether a statement in these turns may read from a snapshot that misses an earlier turn's commit. */
     boolean mayBeBehind(List<TurnState> turns, UserStatement statement) {
         return !turns.isEmpty()
                 && !readsLatest

@@ -17,7 +17,7 @@ import reactor.core.publisher.Mono;
  * @param run emits the number of rows written
  */
 public record Update(String description, int parameters, boolean isNumbered, Function<Values, Mono<Long>> run) {
-    /** The parameters of a statement that runs unchanged, so that the driver and the server check them. */
+    /** The parameter count of a statement that runs unchanged. The driver and the server check its parameters. */
     public static final int UNCOUNTED = -1;
 
     /** Returns a copy that applies an operator to each execution. */
@@ -26,7 +26,7 @@ public record Update(String description, int parameters, boolean isNumbered, Fun
     }
 
     /**
-     * The user's values, in a form of the driver's choice.
+     * The user's parameter values: recorded bind calls on R2DBC, and plain values on Vert.x.
      *
      * @param list one value for each parameter
      * @param isRepeatable whether the driver can send the values twice

@@ -100,7 +100,7 @@ public final class DeadConnectionDetector {
         return new PendingCalls(connection, () -> {}, onBusy, onIdle);
     }
 
-    /** Returns a wait for a connection, which ends with the callback at the silence limit. */
+    /** Returns a tracker for a wait for a pooled connection. The detector runs {@code giveUp} at the silence limit. */
     public PendingCalls forConnection(Runnable giveUp) {
         return new PendingCalls(null, giveUp, onBusy, onIdle);
     }

@@ -18,7 +18,10 @@ public interface ProbeSource<C> {
      */
     Mono<SqlSession<C>> connectOutsidePool();
 
-    /** Returns the application's pool, which is the same object for all guards and tools on it. */
+    /**
+     * Returns the application's pool, which is the same object for all guards and helpers, such as {@code Once}, that
+     * use it.
+     */
     Object source();
 
     /** Returns the SQLSTATE of an error, as {@link FenceErrors.SqlState} defines it. */

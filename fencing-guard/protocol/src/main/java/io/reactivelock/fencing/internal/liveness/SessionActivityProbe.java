@@ -18,9 +18,9 @@ import reactor.util.Loggers;
 
 /**
  * Queries the server over a second connection to find out whether silent calls are merely slow. If a session is active,
- * its {@code silenceLimit} starts again, and a failed query changes nothing. One login serves all silent calls of a
- * pool, so that an overloaded server gets no flood of them. {@link DeadConnectionDetector} calls it at each tick.
- * Thread-safe. (G13)
+ * its {@code silenceLimit} starts again, and a failed query changes nothing. One connection serves the silent calls of
+ * one detector. All detectors of a pool together log in at most once in ten seconds, to spare an overloaded server.
+ * {@link DeadConnectionDetector} calls it at each tick. Thread-safe. (G13)
  */
 public final class SessionActivityProbe {
 
@@ -28,7 +28,7 @@ public final class SessionActivityProbe {
 
     private static final Duration LOGIN_INTERVAL = Duration.ofSeconds(10);
 
-    /** The time of the last login for each pool. The map is static, because guards and tools can share a pool. */
+    /** The time of the last login for each pool. The map is static, because several detectors can share a pool. */
     private static final Map<Object, Long> LAST_LOGINS = new WeakHashMap<>();
 
     private final ProbeSource<?> pool;
@@ -80,6 +80,7 @@ public final class SessionActivityProbe {
             return Mono.empty();
         }
         PhysicalConnection silent = Objects.requireNonNull(silence.pendingCalls.connection());
+        // The first tick can come right after the call starts, so only length() - 1 seconds have surely passed.
         Mono<Boolean> isActive = inspector.isActive(probe, silent, silence.length() - 1);
         return isActive.filter(Boolean::booleanValue).doOnNext(active -> silence.markActive());
     }

@@ -16,7 +16,7 @@ public interface SessionInspector {
     /**
      * Emits whether the session of a silent connection is active. A session that waits for its client is not.
      *
-     * @param silentSeconds the time for which the connection has made no progress
+     * @param silentSeconds a lower bound of the time for which the connection has made no progress
      */
     Mono<Boolean> isActive(Probe probe, PhysicalConnection silent, long silentSeconds);
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Silence {
 
-    /** The length from which the operating system is asked. Most calls end sooner, and cost nothing. */
+    /** The length at which the detector enables TCP keep-alive and starts to read the socket's state. */
     private static final int LONG_TICKS = 5;
 
     /** The longest time between two activity probes. It leaves time for a reply before the detector's warning. */
@@ -23,7 +23,10 @@ final class Silence {
     /** The number of unacknowledged TCP retransmissions that prove a connection dead. */
     private static final int RETRANSMISSIONS = 7;
 
-    /** The time that those retransmissions take on a fast network. A system that retransmits faster waits as long. */
+    /**
+     * The time that those retransmissions take on a fast network. It is the minimum silence even if the operating
+     * system retransmits faster.
+     */
     private static final int RETRANSMISSION_TICKS = 25;
 
     final PendingCalls pendingCalls;
@@ -150,7 +153,7 @@ final class Silence {
         return isDead;
     }
 
-    /** Fails the calls and returns true, unless they have progressed since the evidence was gathered. */
+    /** Fails the calls and returns true, unless a call has ended or the last tick has seen progress. */
     boolean giveUp() {
         return !isOver && pendingCalls.giveUp(start);
     }

@@ -19,7 +19,7 @@ public final class CountedRequest<T> extends Operators.DeferredSubscription impl
     private final CoreSubscriber<? super T> actual;
     private volatile boolean isGivenUp;
 
-    /** Null after the end of the count. This object's monitor guards the field. */
+    /** The tracker while the request is registered, and otherwise null. Guarded by this. */
     private @Nullable PendingCalls counting;
 
     public CountedRequest(CoreSubscriber<? super T> actual) {
@@ -43,7 +43,10 @@ public final class CountedRequest<T> extends Operators.DeferredSubscription impl
         }
     }
 
-    /** Returns whether this call has ended the count. The reply and the detector can race, and only one may signal. */
+    /**
+     * Returns whether this call has deregistered the request. The reply and the detector can race, and only one may
+     * signal.
+     */
     private boolean end(boolean givesUp) {
         PendingCalls pendingCalls;
         synchronized (this) {

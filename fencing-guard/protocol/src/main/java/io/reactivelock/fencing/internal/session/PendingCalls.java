@@ -55,7 +55,7 @@ public final class PendingCalls {
         this.onIdle = onIdle;
     }
 
-    /** Returns a tracker that no detector watches, for calls with their own timeout. */
+    /** Returns a tracker that no detector watches, for auxiliary connections and those of a caller. */
     public static PendingCalls unmonitored() {
         return new PendingCalls(null, () -> {}, first -> {}, last -> {});
     }
@@ -106,7 +106,7 @@ public final class PendingCalls {
         };
     }
 
-    /** Returns whether a call has ended within the last milliseconds. */
+    /** Returns whether a call has ended within the last {@code millis} milliseconds. */
     public synchronized boolean hasCallEndedWithin(long millis) {
         return endedCalls > 0 && now() - lastEndNanos < TimeUnit.MILLISECONDS.toNanos(millis);
     }
@@ -157,8 +157,9 @@ public final class PendingCalls {
     }
 
     /**
-     * Resets the connection and returns true, unless a call has ended since the snapshot. The monitor keeps a call from
-     * ending during the reset, because its connection could otherwise serve another borrower by then.
+     * Resets the connection, or ends the wait for one. Returns false instead if that has already happened, or if a call
+     * has ended since the snapshot. The monitor keeps a call from ending during the reset, because its connection could
+     * otherwise serve another borrower by then.
      */
     public boolean giveUp(Snapshot since) {
         synchronized (this) {

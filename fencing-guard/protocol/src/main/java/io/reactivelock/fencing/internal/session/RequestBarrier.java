@@ -69,7 +69,10 @@ public final class RequestBarrier {
             return this;
         }
 
-        /** Runs an action once the barrier is revoked, if this request is still running and so delays what follows. */
+        /**
+         * Runs an action once the barrier is revoked, if this request is still running then. If the barrier is already
+         * revoked, the action runs at once.
+         */
         public void whenAwaited(Runnable action) {
             synchronized (RequestBarrier.this) {
                 if (!isRevoked) {

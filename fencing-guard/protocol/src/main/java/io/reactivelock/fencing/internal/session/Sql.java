@@ -6,9 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A SQL string with its parameter values, which a dialect builds for {@link SqlSession#send}. Immutable.
+ * A SQL string with its parameter values, which a dialect builds for {@link SqlSession#send}. The list of values is not
+ * copied, so callers must not change it.
  *
- * @param values the values in order; those of a user are in a form of the driver's choice
+ * @param values the values in order; on R2DBC, those of a user are recorded bind calls
  * @param isOfUser whether the SQL contains a user's statement
  * @param needsLiterals whether the dialect must write the values into the SQL, because the driver must not bind them
  */
@@ -26,8 +27,8 @@ public record Sql(String text, List<? extends @Nullable Object> values, boolean 
     }
 
     /** Returns a call that contains a user's statement, with the call's parameters between those of the user. */
-    public static Sql of(FenceCall call, List<? extends @Nullable Object> translateUserError) {
-        List<@Nullable Object> values = new ArrayList<>(translateUserError);
+    public static Sql of(FenceCall call, List<? extends @Nullable Object> userValues) {
+        List<@Nullable Object> values = new ArrayList<>(userValues);
         values.addAll(call.first(), call.parameters());
         return new Sql(call.sql(), values, true);
     }

@@ -78,7 +78,10 @@ public interface SqlSession<C> extends PhysicalConnection {
     /** Sends the cancel request of the wire protocol, if there is one. It must hit no statement of a later borrower. */
     Mono<Void> interrupt();
 
-    /** Opens a second session without waiting for this one, which the protocol has given up. */
+    /**
+     * Opens a second session while this one is busy or lost. R2DBC bypasses the pool if it can. JDBC and Vert.x discard
+     * this connection first, and then borrow from the pool.
+     */
     Mono<SqlSession<C>> openSecondSession();
 
     /** Returns the connection to its pool, or evicts it if it is unusable, and then runs the callback. */

@@ -6,7 +6,7 @@ package io.reactivelock.fencing.internal.text;
  * the strongest. Inside a transaction, a kind only saves work, because each commit is checked regardless.
  */
 public enum StatementKind {
-    /** Reads no table and writes nothing, so it may precede the snapshot of its transaction. */
+    /** A statement that reads no table and writes nothing, so it may precede the snapshot of its transaction. */
     SETTING,
 
     /** A query that shows no sign of a write. */

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param weight the strongest kind of its statements, from {@code SETTING} to {@code PROCEDURE}
  * @param kinds the kinds of all its statements
  * @param boundary its last {@code BEGIN}, {@code COMMIT} or {@code ROLLBACK}, if it has one
- * @param hasOpenWork whether a statement that may write follows its last commit or rollback, or its start
+ * @param hasOpenWork whether a statement that may write has no commit or rollback after it
  * @param worksAfterEnd whether a statement that may write follows any of its commits or rollbacks
  * @param rollsBackAutoCommitWrite whether it rolls back a write that no {@code BEGIN} of its own has preceded
  * @param asksForCounts whether it calls MySQL's {@code ROW_COUNT()} or {@code FOUND_ROWS()}
  * @param isSeveral whether it is a batch, or a SQL string with more than one statement
- * @param setsRepeatableRead whether its {@code SET TRANSACTION} on MySQL chooses REPEATABLE READ, or null if it sets
- *     no level
+ * @param setsRepeatableRead whether its {@code SET TRANSACTION} on MySQL chooses REPEATABLE READ, or null if it sets no
+ *     level
  */
 public record UserStatement(
         StatementKind weight,
@@ -102,6 +102,7 @@ public record UserStatement(
         return kinds.size() == 1 && has(kind);
     }
 
+    /** Returns whether a statement may write, which includes queries that lock rows or call unknown functions. */
     public boolean mayWrite() {
         return weight.compareTo(StatementKind.QUERY) >= 0;
     }
@@ -131,7 +132,7 @@ public record UserStatement(
         return boundary != null || weight == StatementKind.PROCEDURE;
     }
 
-    /** Returns whether these statements can go to a session in auto-commit without any step of the guard. */
+    /** Returns whether these statements can go to a session in auto-commit without a check. */
     public boolean isPlain() {
         return !mayWrite() && !has(StatementKind.BEGIN);
     }
