@@ -15,7 +15,7 @@ import reactor.core.publisher.Mono;
  * decision gives the result that the plain driver would have in auto-commit mode.
  *
  * <p>A <em>hidden</em> transaction is one that the guard opened while the application believes it is in auto-commit
- * mode. The SQL string decides if it succeeded and calls no procedure. Otherwise the server's state decides:
+ * mode. The SQL decides for a successful statement without a procedure. Otherwise the server's state usually does:
  *
  * <pre>{@code
  * open transaction              the statement has            in a hidden transaction     in one of the application
@@ -97,7 +97,7 @@ final class MySqlAutoCommitEmulation {
     }
 
     /**
-     * Returns the step if the SQL string shows it, or null if the server must be queried.
+     * Returns the next step if the SQL alone determines it, or null if the server must be queried.
      *
      * @param resumes whether the end of the transaction returns the application to auto-commit
      */

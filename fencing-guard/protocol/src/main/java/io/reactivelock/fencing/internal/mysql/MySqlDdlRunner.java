@@ -67,9 +67,9 @@ final class MySqlDdlRunner {
     }
 
     /**
-     * Creates the triggers that reject unfenced writes to a table. It evaluates the expression first, because the
-     * server accepts a trigger with an invalid one, which would fail every write. It reads the triggers again at the
-     * end, because the server's "already exists" may refer to another table.
+     * Creates the triggers that reject unfenced writes to a table. It validates the expression with a query first,
+     * because the server accepts a trigger with an invalid one, which would fail every write. It reads the triggers
+     * again at the end, because the server's "already exists" may refer to another table.
      */
     Mono<Void> enforce(String name, String expression) {
         MySqlTable table = MySqlTable.parse(name);

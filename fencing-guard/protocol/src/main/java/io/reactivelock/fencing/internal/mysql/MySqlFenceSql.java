@@ -15,9 +15,10 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the procedure calls and queries on the table {@code fencing_guard}, for {@link MySqlFences} and
- * {@link MySqlLeaseChecker}. Its methods send nothing, and throw immediately for invalid arguments. Pass the errors of
- * a call with a token through {@link MySqlErrors#ofFence}. Immutable.
+ * Builds the procedure calls and queries on the table {@code fencing_guard}, for {@link MySqlFences} and {@link
+ * MySqlLeaseChecker}. Its methods send nothing. Most validate their arguments, but {@code check}, {@code begin} and
+ * {@code quickBegin} rely on an earlier {@code describe}. Pass the errors of a call with a token through {@link
+ * MySqlErrors#ofFence}. Immutable.
  */
 final class MySqlFenceSql {
     /** The reply of a call that has committed. */
@@ -90,8 +91,9 @@ final class MySqlFenceSql {
 
     /**
      * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or else 0, and with
-     * the address of the session. End the transaction with {@link #COMMIT}. After an error, send
-     * {@link MySqlTransactionSql#ROLLBACK} and {@link MySqlTransactionSql#RESET}, unless one was already open.
+     * the address of the session. End the transaction with {@link #COMMIT}. After an error, send {@link
+     * MySqlTransactionSql#ROLLBACK} and {@link MySqlTransactionSql#RESET}, unless the error reports that a transaction
+     * was already open.
      *
      * @param operation the id of an operation that must run once, or null
      * @param lease the time after which a later holder may terminate the idle transaction
@@ -110,8 +112,8 @@ final class MySqlFenceSql {
     }
 
     /**
-     * Returns the shortcut for {@link #advance} and {@link #begin}, which is only for a single server. It replies like
-     * {@code begin}, or with {@link #COMMITTED} if it has only advanced the fence.
+     * Returns the shortcut for {@link #advance} and {@link #begin}, which must not be used in a cluster. It replies
+     * like {@code begin}, or with {@link #COMMITTED} if it has only advanced the fence.
      */
     Sql quickBegin(String resource, FencingToken token, Duration lease) {
         List<Object> values = List.of(
@@ -129,8 +131,9 @@ final class MySqlFenceSql {
      * Returns a {@linkplain MySqlWrite#isPlain plain} write that also checks the token. Send it in auto-commit, and
      * never to a cluster, because it only locks the fence. The call's parameters go between those of the user.
      *
-     * <p>The statement does not wait for the fence, and explains nothing. If it writes no row, or its error
-     * {@linkplain MySqlErrors#needsTransaction needs a transaction}, run the user's statement after {@link #begin}.
+     * <p>The statement does not wait for the fence, and raises no error for a stale token. If it writes no row, or its
+     * error {@linkplain MySqlErrors#needsTransaction needs a transaction}, run the user's statement after {@link
+     * #begin}.
      */
     static FenceCall update(String resource, FencingToken token, MySqlWrite write) {
         return new FenceCall(
@@ -215,7 +218,8 @@ final class MySqlFenceSql {
     }
 
     /**
-     * Encodes leases as "resource:token:holder:flag,". Hex digits are a safe literal in every mode and character set.
+     * Encodes leases as "resource:token:holder:flag,", where the flag 1 requests an advance. Hex digits are a safe
+     * literal in every mode and character set.
      */
     private static String leases(SortedMap<String, FencingToken> tokens, Set<String> due) {
         return tokens.entrySet().stream()

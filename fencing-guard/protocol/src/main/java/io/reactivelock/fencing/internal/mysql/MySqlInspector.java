@@ -28,8 +28,8 @@ record MySqlInspector(MySqlErrors errors) implements SessionInspector {
 
     /**
      * Returns WORKING, UNKNOWN or UNLISTED. The arguments are a session ID, a condition that this ID is valid on this
-     * server, and a minimum running time. Without a valid ID, any such statement of this user counts. The parentheses
-     * keep a proxy from routing the query to a replica.
+     * server, and a minimum running time in seconds. Without a valid ID, any statement of this user that has run that
+     * long counts. The parentheses keep a proxy from routing the query to a replica.
      */
     private static final String ACTIVITY = "(SELECT CASE WHEN NOT (%2$s)"
             + " THEN IF(" + WORKING + "user = SUBSTRING_INDEX(USER(), '@', 1) AND time >= %3$d), 'WORKING', 'UNKNOWN')"

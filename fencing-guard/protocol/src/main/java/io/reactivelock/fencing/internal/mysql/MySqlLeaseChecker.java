@@ -29,6 +29,7 @@ record MySqlLeaseChecker(
     /** Ends with its transaction, and so shows whether a statement has ended that transaction. */
     static final String SAVEPOINT = "SAVEPOINT fencing_guard_statement";
 
+    /** Captures the position of the stale lease in {@code tokens}, counted from 1. */
     private static final Pattern PLACE = Pattern.compile("lease (\\d+): the token is stale");
 
     /** The transaction that a statement has left open. */

@@ -97,7 +97,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         }
 
         /**
-         * Reads the result of a completed operation. The failed insert has locked the row, so it is there unless a
+         * Reads the result of a completed operation. The failed insert has locked the row, so it exists unless a
          * trigger or another index rejected the id.
          */
         private Mono<Start> done(MonitoredSession<?> session) {

@@ -24,6 +24,8 @@ final class MySqlReleasedTriggers {
     private static final Duration SECOND_CONNECTION_TIMEOUT = Duration.ofSeconds(2);
 
     private final CallRunner<?> runner;
+
+    /** The cached result, or null if the database must be queried. */
     private volatile @Nullable Boolean exist;
 
     MySqlReleasedTriggers(CallRunner<?> runner) {
@@ -59,7 +61,7 @@ final class MySqlReleasedTriggers {
 
     /**
      * Lists the affected tables. MySQL's catalogue uses InnoDB, so the query would create the application's snapshot
-     * too early. It therefore uses a second connection if one is available.
+     * too early. With {@code keepsSnapshot}, it therefore tries a second connection first.
      */
     private Mono<Reply> queryTables(MonitoredSession<?> session, boolean keepsSnapshot) {
         Mono<Reply> onOwn = Mono.defer(() -> session.sendWithoutTimeout(MySqlTriggers.RELEASED));

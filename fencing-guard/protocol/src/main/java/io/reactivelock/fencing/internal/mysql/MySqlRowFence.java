@@ -28,6 +28,8 @@ final class MySqlRowFence {
     private final List<Object> own;
 
     /**
+     * Creates the builder for one key and token.
+     *
      * @param operation the start of the description for error messages, such as "update of"
      */
     MySqlRowFence(String operation, RowFence rows, String key, FencingToken token) {
@@ -85,7 +87,11 @@ final class MySqlRowFence {
                 Stream.of(own, List.<Object>of(token.value()), key));
     }
 
-    /** Throws unless all rows of the key have this token and holder. */
+    /**
+     * Throws unless all rows of the key have this token and holder.
+     *
+     * @param needsRows whether a key without rows is an error
+     */
     void verify(String state, boolean needsRows) {
         long[] numbers = Stream.of(state.split(" ")).mapToLong(Long::parseLong).toArray();
         long all = numbers[0];

@@ -26,7 +26,10 @@ final class MySqlSessionKiller {
         this.errors = errors;
     }
 
-    /** Kills the statement, or on the last attempt the whole session. The connection is not reused afterwards. */
+    /**
+     * Tries to kill the statement, or on the last attempt the whole session. It skips a session that it cannot identify
+     * or that it finds committing. The connection is not reused afterwards.
+     */
     Mono<Void> interrupt(MonitoredSession<?> monitored, boolean isLast) {
         monitored.markUnusable(); // the server replies before the kill has its effect
         return address(monitored)

@@ -21,6 +21,8 @@ final class MySqlSettingsCache {
             + " 'group_replication_group_name', 'innodb_snapshot_isolation', 'pseudo_thread_id')";
 
     /**
+     * The server variables of one connection.
+     *
      * @param isInCluster whether other nodes may write too
      * @param hasSnapshotIsolation whether MariaDB cannot lock a row that is newer than the transaction's snapshot
      * @param sessionId the server's own id of the session, which differs from the handshake of a proxy

@@ -54,26 +54,32 @@ final class MySqlStatementParser {
     private static final Pattern TURNS_ON = Pattern.compile("\\s++" + AUTO_COMMIT + "(?:1|on|true)\\s*+$", FLAGS);
     private static final Pattern TURNS_OFF = Pattern.compile("\\s++" + AUTO_COMMIT + "(?:0|off|false)\\s*+$", FLAGS);
     private static final Pattern SETS_AUTO_COMMIT = Pattern.compile("(?:.*,)?\\s*+" + AUTO_COMMIT, FLAGS);
+
+    /** Matches a SET of the next transaction's isolation level or access mode. */
     private static final Pattern SETS_MODE = Pattern.compile("\\s++(?:transaction\\b|@@(?:transaction|tx)_)", FLAGS);
 
-    /** Matches a change of the isolation level. Group 1 is present unless the level is REPEATABLE READ. */
+    /** Matches a change of the isolation level. Group 1 is present if it names a level other than REPEATABLE READ. */
     private static final Pattern SETS_LEVEL =
             Pattern.compile("isolation(?:\\s++level\\s++|\\s*+:?=\\s*+['\"]?)(read|serializable)?", FLAGS);
 
-    /** MariaDB's {@code SET STATEMENT} runs another statement, and a change of an account commits. */
+    /** Matches a SET that can commit: MariaDB's {@code SET STATEMENT}, or a change to an account. */
     private static final Pattern SETS_MORE = Pattern.compile("\\s++(?:statement|password|default\\s++role)\\b", FLAGS);
 
+    /** Matches a SET that may contain a function call or a subquery. */
     private static final Pattern COMPUTES = Pattern.compile(".*\\(", FLAGS);
 
     /** Matches the functions whose value comes from the session's previous statement. */
     private static final Pattern COUNT = Pattern.compile("(?<![\\w.$])(row_count|found_rows)\\s*+\\(\\s*+\\)", FLAGS);
 
-    /** This function writes nothing, so a stale holder may call it. On PostgreSQL, the name could be a user's. */
+    /** Matches a call of {@code RELEASE_LOCK}, which writes nothing, so a stale holder may send it. */
     private static final Pattern RELEASE_LOCK = Pattern.compile("(?<![\\w$\\P{ASCII}])release_lock\\s*+\\(", FLAGS);
 
     private MySqlStatementParser() {}
 
-    /** Adds an SQL string to the earlier ones of its batch. If its readings disagree, it counts as one procedure. */
+    /**
+     * Adds an SQL string to the earlier ones of its batch. If its readings disagree, it counts as one procedure, or as
+     * uncheckable if any reading is uncheckable or sets {@code autocommit}.
+     */
     static UserStatement read(UserStatement earlier, String sql) {
         List<String> readings = readings(sql);
         List<List<StatementKind>> kinds =
@@ -110,8 +116,10 @@ final class MySqlStatementParser {
     }
 
     /**
+     * Builds the pattern that matches the quoted strings and comments of one reading.
+     *
      * @param escaping the quotes in which a backslash escapes
-     * @param skipped the condition for the start of a comment that the server skips
+     * @param skipped a lookahead that excludes executable comments, or empty to match all block comments
      */
     private static Pattern reading(String escaping, String skipped) {
         String quoted = Stream.of("'", "\"", "`")
@@ -160,7 +168,7 @@ final class MySqlStatementParser {
                 }
                 yield StatementText.isToSavepoint(statement) ? SETTING : PROCEDURE;
             }
-            // The guard's own table would be out of reach, or no statement of the guard could commit.
+            // After a table lock or XA START, the guard could not use its own table, or could not commit.
             case "lock" -> follows.test(TABLES) ? UNCHECKABLE : PROCEDURE;
             case "flush" -> follows.test(WITH_LOCK) ? UNCHECKABLE : PROCEDURE;
             case "xa" -> follows.test(STARTS) ? UNCHECKABLE : PROCEDURE;
@@ -220,7 +228,10 @@ final class MySqlStatementParser {
         return answered.append(sql, copied, sql.length()).toString();
     }
 
-    /** Tells whether a statement ends the transaction, including the implicit commit before DDL and BEGIN. */
+    /**
+     * Tells whether a statement is known to end the transaction. It recognises the implicit commits of DDL, BEGIN and
+     * LOCK, but not others, such as that of GRANT.
+     */
     static boolean endsTransaction(String sql) {
         return StatementText.endsTransaction(sql)
                 || switch (StatementText.verb(sql)) {

@@ -30,7 +30,7 @@ import reactor.util.Loggers;
  *
  * <p>DDL or a deadlock ends a MySQL transaction, but the session accepts further statements. Auto-commit is therefore
  * off from the entry to the end, so that these statements wait for a check too. The exception is a statement that can
- * commit by itself anyway. It runs in real auto-commit, where a named lock keeps the next holder out.
+ * commit by itself anyway. It runs in real auto-commit if a named lock suffices to keep the next holder out.
  *
  * <pre>{@code
  * event                                    Entry        Begin                  Mode
@@ -111,9 +111,9 @@ final class MySqlTransactionFence implements TransactionFence {
     /** Tells the driver of a transaction that a statement in real auto-commit has left open. */
     private volatile Mono<Void> adopt = Mono.empty();
 
-    // Each of these three facts can hold in every state.
+    // The next three flags are independent of entry, begin and mode.
 
-    /** Whether the driver has given the transaction settings, which only its own commit or rollback undoes. */
+    /** Whether the driver tracks this transaction or its settings, so that its commit or rollback must be called. */
     private volatile boolean needsDriver;
 
     /** Whether the extra check for {@link MySqlReleasedTriggers} is done or needless in this transaction. */
@@ -172,7 +172,7 @@ final class MySqlTransactionFence implements TransactionFence {
 
     /**
      * Begins the application's transaction. If one is open already, a commit check precedes the driver's BEGIN, which
-     * would commit it.
+     * would commit it. A repeated begin without options does nothing.
      */
     @Override
     public Mono<Void> begin(Mono<Void> driverCall, BeginOptions beginning) {
@@ -217,7 +217,7 @@ final class MySqlTransactionFence implements TransactionFence {
     /**
      * Prepares a statement that the application sends in auto-commit mode. A statement that can commit would see and
      * end a hidden transaction, so it gets none if named locks suffice. A plain write or batch keeps that transaction,
-     * which also stops the advance of a release without named locks.
+     * which also blocks an advance by an older client that ignores named locks.
      */
     @Override
     public Mono<Void> beforeAutoCommitStatement(
@@ -295,7 +295,7 @@ final class MySqlTransactionFence implements TransactionFence {
         return MySqlAutoCommitEmulation.mayCommit(statement);
     }
 
-    /** Checks ahead of a statement that may commit, or that a released trigger would reject. */
+    /** Checks ahead of a statement that may commit, or that the triggers of an older release would reject. */
     private Mono<Void> hold(UserStatement statement) {
         boolean isFirst = entry == Entry.ENTERED && begin == Begin.IMPLICIT && !sessionState.isExposed();
         reach(Entry.UNCERTAIN);
@@ -381,7 +381,7 @@ final class MySqlTransactionFence implements TransactionFence {
             sessionState.loseCounts();
             return autoCommit.afterPlainWrites(statement, hasFailed);
         }
-        // An own check must fail the next commit if its transaction has ended, so that transaction stays.
+        // After the application's own check, do not resume auto-commit: its commit must detect an ended transaction.
         AfterStatement known = MySqlAutoCommitEmulation.decideFromSql(
                 statement, hasFailed, isHidden, mode == Mode.AUTO_COMMIT && !hasOwnCheck);
         if (known != null) {
@@ -452,7 +452,7 @@ final class MySqlTransactionFence implements TransactionFence {
         Mono<?> isStillChecked = hasOwnCheck
                 ? monitored.send("RELEASE " + OWN_CHECK).onErrorMap(errors::isMissingSavepoint, this::ended)
                 : Mono.empty();
-        // A failure of that step does not undo the commit.
+        // The driver's commit follows the real one, so its failure only evicts the connection.
         Mono<Void> after = needsDriver ? driverCall.doOnError(this::evict) : Mono.empty();
         return isStillChecked
                 .then(Mono.defer(() -> {

@@ -24,7 +24,7 @@ record MySqlTriggerProbe(MySqlErrors errors) {
     enum State {
         WORKING,
         BROKEN,
-        /** The probe has not reached the trigger: the table is empty, locked, or read-only for this user. */
+        /** The probe was inconclusive, as when the table is empty, locked or read-only, or the definers differ. */
         UNKNOWN
     }
 
@@ -35,7 +35,7 @@ record MySqlTriggerProbe(MySqlErrors errors) {
     private static final String LIMIT_TABLE_WAITS = "SET @@session.lock_wait_timeout = 1";
     private static final String RESTORE = "SET @@session.autocommit = 1, @fencing_guard_check = NULL";
 
-    /** Fails if the triggers of a table in the session's database are broken. */
+    /** Fails if a probe finds another user's enforcement trigger broken in the session's database. */
     Mono<Void> verify(MonitoredSession<?> session, String description) {
         return triggers(session, MySqlTriggers.ofOthers())
                 .filter(trigger -> trigger.column() != null)

@@ -53,7 +53,7 @@ final class MySqlTriggers {
                     + " WHERE TRIGGER_SCHEMA = DATABASE() AND TRIGGER_NAME LIKE '" + PREFIX + "%'"
                     + " AND ACTION_STATEMENT NOT LIKE '%fencing_guard_marks%'";
 
-    /** Precedes DDL on triggers. MariaDB's mode ORACLE has another syntax; the modes that it implies stay. */
+    /** Turns off MariaDB's ORACLE mode, which has another trigger syntax, but keeps the modes that it implies. */
     static final String MODE = "SET @@session.sql_mode = REPLACE(@@session.sql_mode, 'ORACLE', 'ANSI_QUOTES')";
 
     /**
@@ -74,7 +74,11 @@ final class MySqlTriggers {
     private final MySqlTable table;
     private final List<Trigger> wanted = new ArrayList<>();
 
-    /** @param formerName the name that the release 2026-12-29 gives to its trigger for the same event and expression */
+    /**
+     * A trigger that the table should have.
+     *
+     * @param formerName the name that the release 2026-12-29 gives to its trigger for the same event and expression
+     */
     private record Trigger(String name, String formerName, String definition) {
         /** The suffix of an inherited name. It stands for the current definition, and must change with it. */
         private static final String VERSION = "_2";
@@ -93,6 +97,9 @@ final class MySqlTriggers {
     }
 
     /**
+     * Defines the INSERT, UPDATE and DELETE triggers of a table.
+     *
+     * @param expression the SQL expression that computes a row's resource name
      * @param database the reply of {@link #DATABASE}
      * @param columns the reply of {@link MySqlTable#columns}
      */
@@ -130,7 +137,7 @@ final class MySqlTriggers {
         return PREFIX + UUID.nameUUIDFromBytes(definition.getBytes(UTF_8));
     }
 
-    /** Validates an expression, and returns a statement that evaluates it. The server does not check a trigger. */
+    /** Checks an expression's length, and returns a query that resolves its names, which CREATE TRIGGER does not do. */
     static String probe(MySqlTable table, String expression) {
         if (Objects.requireNonNull(expression, "expression").isBlank() || expression.length() > MAX_EXPRESSION) {
             throw new IllegalArgumentException("expression must have 1 to " + MAX_EXPRESSION
@@ -251,7 +258,9 @@ final class MySqlTriggers {
         return "CONVERT((" + expression + "\n) USING utf8mb4)";
     }
 
-    /** Tells whether the expression uses a column. The trigger names only those, so that the others can be dropped. */
+    /**
+     * Tells whether the expression contains a column's name. The trigger omits other columns, so they can be dropped.
+     */
     private static boolean mentions(String expression, String column) {
         return Pattern.compile(
                         "(?<!\\w)" + Pattern.quote(column.replace("`", "``")) + "(?!\\w)",

@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
 public final class MySqlWaits {
     private MySqlWaits() {}
 
-    /** Runs the guard's own statements under the timeout, which goes out in the same round trip. */
+    /** Runs the guard's own statements under the timeout, whose SET is pipelined if the driver supports that. */
     public static <T> Mono<T> pipelined(MonitoredSession<?> session, Duration timeout, Mono<T> statements) {
         return restoring(
                 session, MonitoredSession.pipeline(session.send(MySqlTransactionSql.limitWaits(timeout)), statements));

@@ -42,8 +42,13 @@ final class MySqlWrite {
 
     private final String sql;
     private final List<Token> tokens;
+
+    /** The index of the WHERE token, or the number of tokens if there is none. */
     private final int where;
+
+    /** The index of the first ORDER or LIMIT outside parentheses, or the number of tokens if there is none. */
     private final int tail;
+
     private final int parameters;
     private final int parametersBeforeCondition;
     private final boolean isPlain;
@@ -66,7 +71,8 @@ final class MySqlWrite {
     /**
      * Reads a statement.
      *
-     * @throws IllegalArgumentException if the SQL is not one write, or has RETURNING
+     * @throws IllegalArgumentException if the SQL is not one write, or has RETURNING; in SQL that cannot be tokenised,
+     *     RETURNING and further writes go undetected
      */
     static MySqlWrite parse(String sql) {
         if (!START.matcher(Objects.requireNonNull(sql, "sql")).lookingAt()) {
@@ -81,7 +87,7 @@ final class MySqlWrite {
     }
 
     /**
-     * Tells whether an SQL string without tokens continues with a statement that is no write, such as COMMIT. Some
+     * Tells whether SQL that could not be tokenised has a further statement that is not a write, such as COMMIT. Some
      * drivers send several statements at once.
      */
     private static boolean mayEndTransaction(String sql) {
@@ -180,7 +186,7 @@ final class MySqlWrite {
         return depth == 0 ? tokens : List.of();
     }
 
-    /** Returns -1 for a token that servers, modes or drivers read differently. */
+    /** Returns the index after a token, or -1 if servers, modes or drivers may read it differently. */
     private static int endOfToken(String sql, int start) {
         char first = sql.charAt(start);
         if (first == '\'' || first == '"' || first == '`') {

@@ -16,8 +16,8 @@ import reactor.util.Loggers;
 
 /**
  * Inspects the guard's objects in the database of one pool: their schema, version, triggers and privileges. It also
- * chooses the routines to call, and is the only class that falls back to the schema of the release 2026-12-31. Its
- * queries read only the system catalogues, so they work with either schema.
+ * chooses the routines to call, and supplies the fallback SQL for the schema of release 2026-12-31. Its queries read
+ * only the system catalogues, so they work with either schema.
  *
  * <p>{@link PostgresDialect} owns one instance, which all sessions share. Thread-safe.
  */

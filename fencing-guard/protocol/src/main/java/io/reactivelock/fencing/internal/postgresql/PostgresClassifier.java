@@ -26,8 +26,11 @@ final class PostgresClassifier {
             FLAGS);
 
     private static final Pattern TRANSACTION = Pattern.compile("\\s++(?:(?:local|session)\\s++)?transaction", FLAGS);
+
+    /** Matches a SET that may change the search_path. {@code q} is a masked quoted name, which could be any setting. */
     private static final Pattern SCHEMA =
             Pattern.compile("\\s++(?:(?:local|session)\\s++)?(?:search_path|schema|q)\\b", FLAGS);
+
     private static final Pattern CHAIN = Pattern.compile("\\band\\s++chain\\b", FLAGS);
     private static final Pattern ANALYZE = Pattern.compile("\\banaly[sz]e\\b", FLAGS);
 

@@ -114,7 +114,8 @@ final class PostgresFences implements Fences {
     }
 
     /**
-     * Builds an advance that binds only resource, token and holder and returns no row, because every lease sends it.
+     * Builds an advance that binds only resource, token and holder and returns no row, to keep this frequent call
+     * cheap.
      */
     private FenceCall advanceCall(String resource, FencingToken token) {
         FenceCall full = fence.advance(resource, token);
@@ -216,7 +217,7 @@ final class PostgresFences implements Fences {
                 .then();
     }
 
-    /** Plans a guarded transaction. BEGIN and the check share a round trip; a completed operation skips the work. */
+    /** Plans a guarded transaction. BEGIN and the check are pipelined; a completed operation skips the work. */
     @Override
     public GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation) {
         FenceCall call = operation == null ? fence.check(resource, token) : fence.checkOnce(resource, token, operation);

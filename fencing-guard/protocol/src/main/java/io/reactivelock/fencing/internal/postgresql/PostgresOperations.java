@@ -60,7 +60,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
             return started(monitored.row(once));
         }
 
-        /** Pipelines BEGIN and the insert of the id, which saves a round trip. {@link #IF_OPEN} makes that safe. */
+        /** Pipelines BEGIN and the insert of the id, which can save a round trip. {@link #IF_OPEN} makes that safe. */
         @Override
         public Mono<Start> open(GuardTransaction<?> transaction, Isolation level) {
             return started(MonitoredSession.pipeline(

@@ -74,6 +74,7 @@ final class PostgresTransactionFence implements TransactionFence {
 
     private final SessionEntry sessionEntry;
 
+    /** The cached result of {@code entry()}. */
     private volatile @Nullable Sql entry;
 
     /** Whether the entry check has been sent. This only saves calls, because the server keeps its own record. */
@@ -82,6 +83,7 @@ final class PostgresTransactionFence implements TransactionFence {
     /** Completes with the reply to an entry check that was pipelined with the application's statements. */
     private volatile Mono<Void> entryReply = Mono.empty();
 
+    /** Counts the statements since the pipelined entry check, which occupies a slot in the driver's request queue. */
     private final AtomicInteger statementsBehindEntry = new AtomicInteger();
 
     /** Whether a statement was sent in auto-commit under a {@link SessionEntry}, so that it may have committed. */
@@ -255,7 +257,7 @@ final class PostgresTransactionFence implements TransactionFence {
             return enterAheadOfLock(step);
         }
         if (hasEntered && statementsBehindEntry.incrementAndGet() == Queues.SMALL_BUFFER_SIZE) {
-            // r2dbc-postgresql 1.1.3 queues only as many requests as flatMap sends, so wait for the check's slot.
+            // r2dbc-postgresql 1.1.3 queues 256 requests, which flatMap alone can fill. Wait for the check's slot.
             return entryReply;
         }
         if (hasEntered || !statement.needsEntry(isReadOnly) || statement.has(StatementKind.MODE)) {
@@ -292,7 +294,7 @@ final class PostgresTransactionFence implements TransactionFence {
         }
         if (isHidden && hasFailed && hasEntered) {
             // The driver may have failed by itself, after a write. The entry still holds, and a check could only fail.
-            // The commit of an aborted transaction would roll back silently, and leave a batch its earlier counts.
+            // The commit of an aborted transaction would roll back silently, although a batch has reported counts.
             String commit = statement.has(StatementKind.SERIES) ? "SELECT 1; COMMIT" : "COMMIT";
             return PostgresDialect.confirmed(description, monitored.sendWithoutTimeout(commit))
                     .onErrorMap(dialect::isAborted, aborted -> failure(Kind.TRANSIENT, BATCH_ROLLED_BACK, null))

@@ -23,7 +23,10 @@ final class PreparePolicy {
     private static final Set<String> UNPREPARED = Set.of("26000", "42P05", "25P02");
 
     private final SqlPool<?> pool;
+
+    /** False once a session has lost a prepared statement. */
     private volatile boolean keepsStatements = true;
+
     private volatile boolean hasPooler;
 
     PreparePolicy(SqlPool<?> pool) {

@@ -9,8 +9,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * Holds the guard's shared advisory locks at session level, so that they outlast commits. The next holder's advance
- * waits for these locks, and then terminates the session. They must therefore be released before the connection returns
- * to its pool.
+ * waits for these locks, and may then terminate the session. They must therefore be released before the connection
+ * returns to its pool.
  *
  * <p>{@link PostgresTransactionFence} uses this class for procedures and batches that commit by themselves, and before
  * an initial LOCK TABLE. Calls may come from different threads, but never overlap.
@@ -39,6 +39,8 @@ final class SessionEntry {
      * session to another client. The server detects that from the process id of the client's handshake.
      *
      * @param begun a script that leaves a transaction of the guard open
+     * @param call the SQL from {@code InstalledSchema.sessionEntry}, which is appended once per lease
+     * @param send sends the completed script
      */
     Mono<Boolean> enter(PostgresScript begun, String call, Function<PostgresScript, Mono<Reply>> send) {
         // The flag comes first, because a script that fails halfway can have entered some of the resources.
