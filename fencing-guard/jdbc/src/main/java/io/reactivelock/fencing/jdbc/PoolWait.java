@@ -7,7 +7,7 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 
 /**
- * Limits how long a lock holder waits in {@link FencedDataSource#getConnection()}. Some pools wait forever, and the
+ * Limits how long a lock holder waits for a pooled connection. Some pools wait forever, and the
  * lock would stay held meanwhile. The dead-connection detector therefore interrupts the borrowing thread after the
  * guard's {@code silenceLimit}.
  */

@@ -38,7 +38,7 @@ final class ResultPreserver {
     /** The fetch size with which that statement was sent. The application may have changed it since. */
     private int streamFetchSize;
 
-    /** The effects of that statement, if it was sent in auto-commit and the guard has yet to commit it. */
+    /** That statement's parsed SQL, if it was sent in auto-commit and the guard has yet to commit it. */
     private @Nullable UserStatement uncommitted;
 
     ResultPreserver(Checkout checkout) {
@@ -160,7 +160,8 @@ final class ResultPreserver {
             LOG.debug("Could not read the warnings of a statement; its commit reports a lost connection", e);
         }
         if (diagnostics != null && diagnostics.hasWarnings()) {
-            checkout.sessionState().loseCounts(); // MariaDB Connector/J returns each warning only once
+            // Serve the saved copy, because MariaDB Connector/J returns a warning only once.
+            checkout.sessionState().loseCounts();
         }
         try {
             transaction.after(statement, failure != null);

@@ -47,7 +47,7 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
 
     @ParameterizedTest
     @ValueSource(strings = {"@transactions", "@statements"})
-    void terminatesASessionOfThePreviousHolder(String namedLocks) { // E13, E23
+    void terminatesASessionOfThePreviousHolder(String namedLocks) { // E13
         advancePreviousHolder();
         GuardSession previous = connect(guard);
         takeNamedLock(previous, namedLocks);
@@ -58,7 +58,7 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
     }
 
     @Test
-    void terminatesAProcedureThatStartedWhileItWaitedForTheFence() { // E23
+    void terminatesAProcedureThatStartedWhileItWaitedForTheFence() { // E13
         advancePreviousHolder();
         GuardSession previous = lockTheIndexEntry();
         Mono<Long> write = start(guard.lockAndWrite(locks, request, this::addOne));

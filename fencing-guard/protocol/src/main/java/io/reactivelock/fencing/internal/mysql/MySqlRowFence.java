@@ -76,8 +76,8 @@ final class MySqlRowFence {
     }
 
     /**
-     * Returns the call that replies with four numbers for {@link #verify}: the rows of the key, those of this holder,
-     * those with at least this token, and the highest token. One statement reads them, so that they agree.
+     * Returns the call that replies with four numbers for {@link #verify}: the rows of the key, those with this token
+     * and holder, those with at least this token, and the highest token. One statement reads them, so that they agree.
      */
     FenceCall state() {
         return call(

@@ -22,7 +22,8 @@ import reactor.util.Loggers;
 
 /**
  * Sends the entry check and the commit check for an application's transactions on one fenced MySQL or MariaDB
- * connection. The JDBC and R2DBC wrappers call it around each statement, begin, commit and rollback.
+ * connection. Each {@code ApplicationTransaction} owns one instance, and calls it around each statement, begin, commit
+ * and rollback. {@code MySqlFences.entering} also uses it to check the enclosing leases of a guard's {@code write}.
  *
  * <p>The entry check makes the session visible to the next holder and to enforced tables, and rejects a stale token
  * early. Safety rests on the commit check, which precedes each commit and each statement that may commit. It comes
@@ -43,7 +44,7 @@ import reactor.util.Loggers;
  * it has begun before the checkout                      EXPLICIT               AUTO_COMMIT
  * a write in auto-commit                                HIDDEN                 AUTO_COMMIT
  * one that can commit, where that is safe               NONE                   AUTO_COMMIT
- * a statement leaves its own transaction                EXPLICIT
+ * a statement leaves a transaction open                EXPLICIT
  * a deadlock in Mode.AUTO_COMMIT                        UNDONE
  * the next statement after that                         HIDDEN
  * the application turns auto-commit off                                        TURNED_MANUAL, if it was on
@@ -78,7 +79,8 @@ final class MySqlTransactionFence implements TransactionFence {
         /** The application, so that a further BEGIN would commit it. */
         EXPLICIT,
         /**
-         * The application in auto-commit, but a deadlock has rolled it back. The plain session is in auto-commit again.
+         * The application in auto-commit, but a deadlock has rolled it back. An unfenced session is in auto-commit
+         * again.
          */
         UNDONE,
         /** The guard, while the application believes that no transaction is open. */
@@ -90,7 +92,7 @@ final class MySqlTransactionFence implements TransactionFence {
     /** The application's mode of auto-commit. */
     private enum Mode {
         MANUAL,
-        /** The plain session would be in auto-commit if a statement ended the transaction. */
+        /** An unfenced session would be in auto-commit if a statement ended the transaction. */
         AUTO_COMMIT,
         /** The session returns to auto-commit at the end, and the driver then turns it off. */
         TURNED_MANUAL

@@ -64,7 +64,7 @@ public interface SqlSession<C> extends PhysicalConnection {
         return false;
     }
 
-    /** Returns whether the connection is still open, without a round trip. */
+    /** Returns whether the connection is still open. Only JDBC may send a ping for that, after an idle period. */
     Mono<Boolean> isConnected();
 
     /** Returns whether the session is gone, after an error that the dialect takes for the loss of its connection. */

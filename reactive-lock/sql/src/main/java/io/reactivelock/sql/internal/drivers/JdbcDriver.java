@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reflective access to one JDBC driver, for operations that JDBC lacks. Implementations are stateless.
  *
- * <p>Each method takes the driver's connection, without any pool proxy. It throws a
+ * <p>A connection parameter is the driver's own connection, without any pool proxy. A method throws a
  * {@link ReflectiveOperationException} if the driver's version lacks a member, which {@link JdbcDrivers} turns into a
  * warning.
  */
@@ -22,7 +22,10 @@ interface JdbcDriver {
     @Nullable
     Socket socket(Connection connection) throws ReflectiveOperationException;
 
-    /** Returns the session id from the server's handshake. It does not wait for a running statement. */
+    /**
+     * Returns the session id from the server's handshake, or null if it is unknown. It does not wait for a running
+     * statement.
+     */
     @Nullable
     Number handshakeSessionId(Connection connection) throws ReflectiveOperationException;
 

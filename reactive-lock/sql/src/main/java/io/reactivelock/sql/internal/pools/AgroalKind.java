@@ -76,8 +76,8 @@ final class AgroalKind implements PoolKind {
     }
 
     /**
-     * Searches the pool for a connection's handler. A wrapped {@code ConnectionWrapper} cannot be reached by
-     * {@code unwrap}.
+     * Searches the pool for a connection's handler. This is needed when another proxy hides Agroal's {@code
+     * ConnectionWrapper}, which {@code unwrap} cannot return.
      */
     private static @Nullable Object findHandler(@Nullable Object pool, Connection physical)
             throws ReflectiveOperationException {
