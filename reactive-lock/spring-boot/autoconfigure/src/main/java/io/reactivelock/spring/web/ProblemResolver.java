@@ -12,12 +12,14 @@ import org.springframework.http.HttpHeaders;
 import org.springframework.http.MediaType;
 import org.springframework.web.servlet.HandlerExceptionResolver;
 import org.springframework.web.servlet.ModelAndView;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 import org.springframework.web.servlet.function.ServerResponse;
+import org.springframework.web.servlet.mvc.support.DefaultHandlerExceptionResolver;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Resolver that answers lock and guard exceptions in Spring MVC with RFC 9457 problem details. */
-final class ProblemResolver implements HandlerExceptionResolver, Ordered {
+final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvcConfigurer {
     private static final Logger LOG = Loggers.getLogger(ProblemResolver.class);
 
     /** The resolver for the application's exception handlers has order 0. */
@@ -37,6 +39,21 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered {
     @Override
     public int getOrder() {
         return AFTER_EXCEPTION_HANDLERS;
+    }
+
+    /**
+     * Inserts this resolver between the application's exception handlers and Spring's default resolver. That resolver
+     * takes any {@code EOFException} or "broken pipe" among the causes for a disconnected HTTP client, and leaves the
+     * status at 200, even if the broken connection led to the lock store or the database.
+     */
+    @Override
+    public void extendHandlerExceptionResolvers(List<HandlerExceptionResolver> resolvers) {
+        for (int i = 0; i < resolvers.size(); i++) {
+            if (resolvers.get(i) instanceof DefaultHandlerExceptionResolver) {
+                resolvers.add(i, this);
+                return;
+            }
+        }
     }
 
     @Override

@@ -3,8 +3,10 @@ package io.reactivelock.spring.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 
+import io.reactivelock.LockBackendException;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.FencingGuardException;
+import java.io.EOFException;
 import java.sql.SQLException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
@@ -36,6 +38,12 @@ class ProblemResolverTest {
         @GetMapping("/busy")
         String busy() {
             throw new LockTimeoutException("secret", Duration.ZERO, null);
+        }
+
+        @GetMapping("/restart")
+        String restart() {
+            throw new LockBackendException(
+                    "secret", LockBackendException.Kind.TRANSIENT, "no reply", new EOFException());
         }
 
         @GetMapping("/unknown")
@@ -72,6 +80,17 @@ class ProblemResolverTest {
                     .doesNotContain("secret");
             assertThat(send(mvc, "/unknown").getContentAsString()).contains("urn:reactive-lock:outcome-unknown");
             assertThat(send(mvc, "/handled").getContentAsString()).isEqualTo("own");
+        });
+    }
+
+    @Test
+    void doesNotMistakeABrokenStoreConnectionForADisconnectedClient() {
+        application.run(context -> {
+            MockHttpServletResponse response =
+                    send(MockMvcBuilders.webAppContextSetup(context).build(), "/restart");
+
+            assertThat(response.getStatus()).isEqualTo(503);
+            assertThat(response.getContentAsString()).contains("urn:reactive-lock:locks-unavailable");
         });
     }
 
