@@ -15,6 +15,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.spring.UnfencedWriteException;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -76,7 +77,8 @@ class LockWebTest {
                             Duration.ZERO,
                             null)),
             "closing", new LockClientDisposedException(SECRET),
-            "unreachable", new LockBackendException(SECRET, LockBackendException.Kind.TRANSIENT, "down", null),
+            "unreachable",
+                    new LockBackendException(SECRET, LockBackendException.Kind.TRANSIENT, "down", new EOFException()),
             "broken", new LockBackendException(SECRET, LockBackendException.Kind.PERMANENT, "wrong type", null),
             "stale", new StaleTokenException(SECRET, 1, 2, null),
             "storage", new FencingGuardException(FencingGuardException.Kind.TRANSIENT, SECRET, null),
