@@ -44,7 +44,7 @@ import reactor.util.Loggers;
  * it has begun before the checkout                      EXPLICIT               AUTO_COMMIT
  * a write in auto-commit                                HIDDEN                 AUTO_COMMIT
  * one that can commit, where that is safe               NONE                   AUTO_COMMIT
- * a statement leaves a transaction open                EXPLICIT
+ * a statement leaves a transaction open                 EXPLICIT
  * a deadlock in Mode.AUTO_COMMIT                        UNDONE
  * the next statement after that                         HIDDEN
  * the application turns auto-commit off                                        TURNED_MANUAL, if it was on
