@@ -35,6 +35,13 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard</artifactId>
       <version>${project.version}</version>
+      <exclusions>
+        <!-- It brings SCRAM 3, whose classes clash with the SCRAM 2 that the R2DBC driver of Spring Boot 3.5 needs. -->
+        <exclusion>
+          <groupId>io.reactivelock</groupId>
+          <artifactId>reactive-lock-requires-scram</artifactId>
+        </exclusion>
+      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>

@@ -77,6 +77,22 @@ class OtherVersionsTest {
                 .contains("class io.reactivelock.redis.RedisLockBackend");
     }
 
+    /** With two versions, the order of the class path decides whether a password login works. */
+    @Test
+    void theStarterAddsNoSecondScramClientToBoot3() throws Exception {
+        String program = """
+                class Scram {
+                    public static void main(String[] arguments) {
+                        String client = "com/ongres/scram/client/ScramClient.class";
+                        System.out.println("copies: " + Scram.class.getClassLoader().resources(client).count());
+                    }
+                }
+                """;
+
+        assertThat(Program.of(JDBC_WITH_REDIS).source("Scram.java", program).run("Scram"))
+                .contains("copies: 1");
+    }
+
     @Test
     void eachFactoryForVertxNamesTheVersionThatItNeeds() throws Exception {
         String program = """
