@@ -530,7 +530,9 @@ public final class ApplicationTransaction<C> {
     <T> Mono<T> guardStep(Mono<T> step) {
         Mono<T> reported = step.onErrorResume(error -> {
             Mono<T> failed = Mono.error(error);
-            return (error == rollbackCause ? failed : chain.guard().observed(failed))
+            return (error == rollbackCause || chain.rejectsCancelledWork(error)
+                            ? failed
+                            : chain.guard().observed(failed))
                     .onErrorMap(StaleTokenException.class, this::withAdvice);
         });
         // The borrower's Context may contain an onErrorContinue, which must not skip a rejection. (G11)

@@ -4,6 +4,7 @@ import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.turns.CancelledWork;
 import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
@@ -132,6 +133,15 @@ public final class FencedLeases<C> {
         /** Returns whether the work under one of the leases was cancelled by its subscriber. */
         boolean isCancelled() {
             return tokens.values().stream().anyMatch(CancelledWork::isRecorded);
+        }
+
+        /**
+         * Returns whether an error rejects the token of cancelled work. The next holder can overtake a statement that
+         * was in flight at the cancellation, which is no reason for an alert.
+         */
+        boolean rejectsCancelledWork(Throwable error) {
+            FencingToken token = error instanceof StaleTokenException stale ? tokens.get(stale.resource()) : null;
+            return token != null && CancelledWork.isRecorded(token);
         }
 
         /** Returns the nested lock calls in a Context that belong to these leases. */

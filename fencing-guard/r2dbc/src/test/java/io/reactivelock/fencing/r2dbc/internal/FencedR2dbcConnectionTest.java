@@ -2,6 +2,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
@@ -9,7 +10,9 @@ import io.r2dbc.spi.Result;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
@@ -19,12 +22,14 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -145,6 +150,37 @@ class FencedR2dbcConnectionTest {
                         Connection::close));
 
         assertThat(numbers.block(PATIENCE)).containsExactly(1, 2);
+    }
+
+    /** After a client disconnects, a statement in flight can reach the database behind the next holder's advance. */
+    @ParameterizedTest
+    @CsvSource({"true, 0", "false, 1"})
+    void reportsALateStatementAsStaleUnlessItsWorkWasCancelled(boolean isCancelled, int reports) { // C5
+        List<StaleTokenException> reported = new CopyOnWriteArrayList<>();
+        FencingGuardObserver observer = new FencingGuardObserver() {
+            @Override
+            public void refused(StaleTokenException refusal) {
+                reported.add(refusal);
+            }
+        };
+        R2dbcFencingGuard observed = R2dbcFencingGuard.create(
+                factory, FencingGuardOptions.defaults().replyTimeout(NEVER).observer(observer));
+        LockRequest lock =
+                LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER).waitTime(PATIENCE);
+        Flux<Connection> work = observed.withLockMany(
+                locks,
+                lock,
+                lease -> checked.create(factory.create()).concatWith(isCancelled ? Mono.never() : Mono.empty()));
+        Connection late = isCancelled ? work.blockFirst(PATIENCE) : work.blockLast(PATIENCE);
+        guard.withLock(locks, lock, lease -> Mono.empty()).block(PATIENCE);
+
+        Mono<Void> statement = Mono.usingWhen(
+                Mono.just(late),
+                connection -> Mono.from(connection.beginTransaction()).then(execute(connection, "SELECT 1")),
+                Connection::close);
+
+        assertThatThrownBy(() -> statement.block(PATIENCE)).isInstanceOf(StaleTokenException.class);
+        assertThat(reported).hasSize(reports);
     }
 
     private static Mono<Void> execute(Connection connection, String sql) {
