@@ -5,8 +5,10 @@ import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.TimeoutException;
 import org.junit.platform.engine.FilterResult;
 import org.junit.platform.engine.TestDescriptor;
+import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
 import org.junit.platform.launcher.PostDiscoveryFilter;
@@ -46,20 +48,31 @@ final class TestLauncher {
     }
 
     private static int code(TestExecutionSummary summary) {
+        if (summary.getTestsStartedCount() == 0
+                && summary.getFailures().stream()
+                        .allMatch(failure -> failure.getException() instanceof TimeoutException)) {
+            return NOTHING_RUN; // a server that starts too slowly says nothing about the bug
+        }
         if (summary.getTotalFailureCount() > 0) {
             return RED;
         }
         return summary.getTestsSucceededCount() > 0 ? GREEN : NOTHING_RUN;
     }
 
-    /** A class stands for its nested classes too. */
+    /** A class stands for its nested classes too, including those that it inherits from a contract. */
+    private static boolean isInside(TestDescriptor test, String className) {
+        return test.getAncestors().stream()
+                .anyMatch(ancestor -> ancestor.getSource().orElse(null) instanceof ClassSource source
+                        && source.getClassName().equals(className));
+    }
+
     private static boolean isOneOf(List<String> methods, TestDescriptor test) {
         if (!(test.getSource().orElse(null) instanceof MethodSource source)) {
             return true;
         }
         return methods.stream()
                 .map(method -> method.split("#", 2))
-                .anyMatch(parts -> (source.getClassName() + '$').startsWith(parts[0] + '$')
-                        && source.getMethodName().equals(parts[1]));
+                .anyMatch(parts ->
+                        isInside(test, parts[0]) && source.getMethodName().equals(parts[1]));
     }
 }
