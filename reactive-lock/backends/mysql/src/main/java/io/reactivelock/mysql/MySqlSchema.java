@@ -50,7 +50,8 @@ final class MySqlSchema {
     /** Uses a connection of its own, so that the mode does not reach the application. */
     Mono<Void> create() {
         return Mono.usingWhen(
-                        Mono.fromSupplier(() -> new MySqlConnections(pool, PooledConnections.unwrap(pool), replyTimeout)),
+                        Mono.fromSupplier(
+                                () -> new MySqlConnections(pool, PooledConnections.unwrap(pool), replyTimeout)),
                         MySqlSchema::create,
                         MySqlConnections::close)
                 .onErrorStop();

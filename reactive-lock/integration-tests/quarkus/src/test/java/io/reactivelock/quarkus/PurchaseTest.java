@@ -181,10 +181,14 @@ class PurchaseTest {
     }
 
     private void stock(String sku) {
-        guard.withLock(locks, LockRequest.of("item:" + sku).waitTime(PATIENCE), lease -> guard.write(
-                        lease, connection -> connection
-                                .preparedQuery("INSERT INTO item (sku, units) VALUES ($1, $2)")
-                                .execute(Tuple.of(sku, UNITS))))
+        guard.withLock(
+                        locks,
+                        LockRequest.of("item:" + sku).waitTime(PATIENCE),
+                        lease -> guard.write(
+                                lease,
+                                connection -> connection
+                                        .preparedQuery("INSERT INTO item (sku, units) VALUES ($1, $2)")
+                                        .execute(Tuple.of(sku, UNITS))))
                 .await()
                 .atMost(PATIENCE);
     }
