@@ -30,9 +30,11 @@ enum GuardVersion {
         }
     }
 
+    /** Parallel tests queue for the script's advisory lock, which can take longer than its default of five seconds. */
     void start(Database database) {
         try (InputStream sql = Objects.requireNonNull(GuardVersion.class.getResourceAsStream(resource), resource)) {
-            database.execute(new String(sql.readAllBytes(), StandardCharsets.UTF_8));
+            database.execute(
+                    "SET LOCAL lock_timeout = '2min';\n" + new String(sql.readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
