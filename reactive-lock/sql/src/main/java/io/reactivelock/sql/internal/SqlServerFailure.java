@@ -19,7 +19,9 @@ public enum SqlServerFailure {
     TRANSIENT,
     /** The statement had no effect, because this server does not serve the database for writing. */
     NOT_PRIMARY,
-    /** The reply is missing, or the server terminated the session. The statement may have committed. */
+    /**
+     * The error is not from the server, as after a timeout, or it ended the session. The statement may have committed.
+     */
     UNKNOWN;
 
     private static final int LOCK_TIMEOUT = 1222;
@@ -27,6 +29,7 @@ public enum SqlServerFailure {
     private static final int DUPLICATE_INDEX_KEY = 2601;
     private static final int OBJECT_EXISTS = 2714;
 
+    /** Classifies the exception itself, not its causes. One without an error number is {@link #UNKNOWN}. */
     public static SqlServerFailure of(Throwable failure) {
         return switch (number(failure)) {
             case 0 -> UNKNOWN; // not from the server
@@ -49,7 +52,10 @@ public enum SqlServerFailure {
         return failure instanceof R2dbcTransientException ? TRANSIENT : PERMANENT;
     }
 
-    /** Returns whether the connection must be replaced after this failure. */
+    /**
+     * Returns whether a driver error requires a new connection. It is false for anything but an {@code R2dbcException},
+     * such as an error of the application, although {@link #of} classifies that as {@link #UNKNOWN}.
+     */
     public static boolean endsConnection(Throwable failure) {
         return failure instanceof R2dbcException && (of(failure) == NOT_PRIMARY || of(failure) == UNKNOWN);
     }

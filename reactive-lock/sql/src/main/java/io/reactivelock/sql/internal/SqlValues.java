@@ -33,7 +33,7 @@ public final class SqlValues {
         return Objects.requireNonNull(row.get(index, type));
     }
 
-    /** Converts a reading of the server's clock, in microseconds. */
+    /** Converts microseconds, such as a reading of the server's clock or the difference between two readings. */
     public static Duration micros(long micros) {
         return Duration.ofSeconds(micros / 1_000_000, micros % 1_000_000 * 1_000);
     }
@@ -52,15 +52,15 @@ public final class SqlValues {
         }
     }
 
-    /** Returns the beginning of a driver's message, for the backend's own message. */
+    /** Returns a driver's message for use in the backend's own, shortened if it is long. It adds no quotation marks. */
     public static String quote(Throwable error) {
         String message = Objects.toString(error.getMessage(), error.toString()).replace("/<unresolved>", "");
         return Texts.excerpt(message);
     }
 
     /**
-     * Returns an upper bound for a range scan over all names with the prefix. It appends the byte {@code 0xFF}, which
-     * never occurs in UTF-8.
+     * Returns an exclusive upper bound for a range scan over all names with the prefix. It appends the byte
+     * {@code 0xFF}, which never occurs in UTF-8.
      */
     public static byte[] prefixUpperBound(String prefix) {
         byte[] lowest = prefix.getBytes(UTF_8);

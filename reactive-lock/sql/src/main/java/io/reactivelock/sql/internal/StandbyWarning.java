@@ -11,7 +11,7 @@ public final class StandbyWarning {
 
     /**
      * Returns whether a notice is that warning. The routine decides, because triggers and vacuum use the same SQLSTATE
-     * and the message is localised. To be safe, a warning without a routine matches too.
+     * and the message is localised. To be safe, any warning with SQLSTATE 01000 matches if its routine is unknown.
      *
      * @param routine the function in the server's source code that raised the notice, if the driver exposes it
      */

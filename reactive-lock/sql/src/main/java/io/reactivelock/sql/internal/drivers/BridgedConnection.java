@@ -17,19 +17,22 @@ public interface BridgedConnection extends Connection {
     /** Returns the socket, if the driver exposes it. */
     Optional<DriverSocket> socket();
 
-    /** Makes {@link #close()} evict the connection. Otherwise it returns to its pool with its original settings. */
+    /**
+     * Makes {@link #close()} evict the connection if it comes from the application's pool. An unmarked one returns to
+     * that pool, provided that its original settings can be restored.
+     */
     void markUnusable();
 
-    /** Interrupts the running statement on PostgreSQL, also after {@link #close()}. */
+    /** Asks PostgreSQL on subscription to cancel the running statement. This also works after {@link #close()}. */
     Mono<Void> cancelRequest();
 
     /**
      * Returns the {@code NOTIFY} payloads of a PostgreSQL channel until the connection closes, or empty if the driver
-     * does not expose notifications.
+     * does not expose notifications. The caller must execute {@code LISTEN} itself.
      */
     Optional<Flux<String>> notifications(String channel);
 
-    /** An error or warning that a bridged connection has received from the server. */
+    /** An error or warning of a bridged connection, which may come from the server or from the client. */
     interface Report {
         /** Returns the function of PostgreSQL that raised the report, if the driver exposes it. */
         Optional<String> routine();

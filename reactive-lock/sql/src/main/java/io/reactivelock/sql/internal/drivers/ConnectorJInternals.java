@@ -80,6 +80,7 @@ final class ConnectorJInternals implements JdbcDriver {
                 && Boolean.FALSE.equals(HAS_PROXY.of(connection));
     }
 
+    /** Returns the handler only for a {@code MultiHostMySQLConnection}. The other two forms are closed directly. */
     @Override
     public @Nullable InvocationHandler failoverProxy(Connection connection) throws ReflectiveOperationException {
         return isProxy(connection) || PHYSICAL_TYPE.isInstance(connection)

@@ -4,9 +4,9 @@ import io.reactivelock.shared.internal.ForeignType;
 import io.reactivelock.shared.internal.HiddenPart;
 
 /**
- * Lists the driver internals that this package uses, each with the warning that is logged once if a wrapper or an
- * unsupported driver version hides it. The warning says which protection is lost. Callers run their reflection inside
- * {@link HiddenPart#reach}, on any thread.
+ * Lists the driver internals that this package uses, each with the warning that is logged once per class if a wrapper
+ * or an unsupported driver version hides it. The warning says which protection or optimisation is lost. Callers run
+ * their reflection inside {@link HiddenPart#reach}, on any thread.
  */
 public final class DriverParts {
     private static final String ADVICE = "Remove a wrapper, or let it implement Wrapped (R2DBC) or pass unwrap on"

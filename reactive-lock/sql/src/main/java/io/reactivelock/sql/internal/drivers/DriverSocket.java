@@ -11,10 +11,13 @@ import org.jspecify.annotations.Nullable;
  */
 public interface DriverSocket {
 
-    /** Returns a counter that changes while bytes are sent or received. It is constant if that cannot be observed. */
+    /**
+     * Returns an activity counter to compare with the previous result; it is not a number of bytes. On Netty, the first
+     * call starts the counting, and a blocked event loop also counts as activity. On JDBC, it is constant.
+     */
     long traffic();
 
-    /** The two ends of a TCP connection. */
+    /** The port numbers at the two ends of a TCP connection. */
     record Ports(int local, int remote) {
         static Optional<Ports> of(@Nullable SocketAddress local, @Nullable SocketAddress remote) {
             return local instanceof InetSocketAddress client && remote instanceof InetSocketAddress server

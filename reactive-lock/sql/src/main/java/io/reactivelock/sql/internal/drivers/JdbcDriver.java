@@ -10,8 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Reflective access to one JDBC driver, for operations that JDBC lacks. Implementations are stateless.
  *
  * <p>A connection parameter is the driver's own connection, without any pool proxy. A method throws a
- * {@link ReflectiveOperationException} if the driver's version lacks a member, which {@link JdbcDrivers} turns into a
- * warning.
+ * {@link ReflectiveOperationException} if the driver's version lacks a member, which its caller turns into a warning.
  */
 interface JdbcDriver {
 

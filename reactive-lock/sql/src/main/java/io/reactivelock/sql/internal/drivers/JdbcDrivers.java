@@ -33,12 +33,18 @@ public final class JdbcDrivers {
 
     private JdbcDrivers() {}
 
-    /** Returns the connection types of the installed drivers, as candidates for {@code unwrap} on a pool's proxy. */
+    /**
+     * Returns the connection types of the installed, supported drivers, as candidates for {@code unwrap} on a pool's
+     * proxy.
+     */
     public static List<Class<?>> connectionTypes(Connection handle) {
         return CONNECTION_TYPES.get(handle.getClass());
     }
 
-    /** Returns the session id from the server's handshake, or -1. It does not wait for a running statement. */
+    /**
+     * Returns the session id from the server's handshake, or -1 if it is unknown. It does not wait for a running
+     * statement.
+     */
     public static long handshakeSessionId(Connection connection) {
         return DriverParts.SESSION_ID
                 .reach(connection, () -> of(connection).handshakeSessionId(connection))
@@ -57,7 +63,8 @@ public final class JdbcDrivers {
     }
 
     /**
-     * Returns whether MariaDB's {@code transactionReplay} is on, which reruns a transaction after a lost connection.
+     * Returns whether MariaDB's {@code transactionReplay} is on, which reruns a transaction after a lost connection. If
+     * the driver's options are hidden, only the URL decides.
      */
     public static boolean replaysTransactions(Connection connection) throws SQLException {
         DatabaseMetaData metadata = connection.getMetaData();
@@ -71,7 +78,10 @@ public final class JdbcDrivers {
                         .orElse(false);
     }
 
-    /** Returns whether a session of PostgreSQL has an open transaction that has not failed. It sends nothing. */
+    /**
+     * Returns whether a session of PostgreSQL has an open transaction that has not failed. It sends nothing, and
+     * returns false if the connection is not pgjdbc's own or its state is hidden.
+     */
     public static boolean isInPostgresTransaction(Connection connection) {
         return DriverParts.TRANSACTION_STATE
                 .reach(connection, () -> PgJdbcInternals.isInTransaction(connection))
@@ -82,7 +92,10 @@ public final class JdbcDrivers {
         return String.valueOf(value).toLowerCase(Locale.ROOT);
     }
 
-    /** Notifies the driver's built-in pool that a connection is broken. Call it before {@code Connection.abort}. */
+    /**
+     * Notifies MariaDB's built-in pool, if it is in use, that a connection is broken. Call it before
+     * {@code Connection.abort}.
+     */
     public static void reportAsBroken(Connection connection) {
         DriverParts.FINAL_CLOSE.reach(connection, () -> {
             of(connection).reportAsBroken(connection);

@@ -50,7 +50,7 @@ public record JdbcSocket(Socket socket) implements DriverSocket {
         return () -> undo.forEach(Runnable::run);
     }
 
-    /** Sets an option, and returns the action that restores it. */
+    /** Sets an option, and returns the action that restores it. Returns empty if the option could not be set. */
     private <T> Optional<Runnable> set(SocketOption<T> option, T value) {
         try {
             T previous = socket.getOption(option);

@@ -7,9 +7,9 @@ import jdk.net.ExtendedSocketOptions;
 import reactor.util.Loggers;
 
 /**
- * The TCP keep-alive options that fail a connection 30 s after the peer's last packet: 10 s of idle time, then four
- * probes 5 s apart. {@link JdbcSocket} and {@link NettySocket} set them in declaration order. The idle time comes last,
- * because Linux counts the time that has already passed, and may start probing at once.
+ * The TCP keep-alive options that fail a connection without unacknowledged data 30 s after the peer's last packet: 10 s
+ * of idle time, then four probes 5 s apart. {@link JdbcSocket} and {@link NettySocket} set them in declaration order.
+ * The idle time comes last, because Linux counts the time that has already passed, and may start probing at once.
  */
 enum KeepAliveOption {
     INTERVAL("TCP_KEEPINTVL", 5),
@@ -29,7 +29,7 @@ enum KeepAliveOption {
         this.value = value;
     }
 
-    /** Returns the JDK's option, unless the runtime lacks the module {@code jdk.net}. */
+    /** Returns the JDK's option. If the runtime lacks the module {@code jdk.net}, it warns once and returns empty. */
     Optional<SocketOption<Integer>> jdkOption() {
         try {
             return Optional.of(

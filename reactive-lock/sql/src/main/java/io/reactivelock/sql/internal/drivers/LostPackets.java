@@ -43,8 +43,8 @@ public final class LostPackets {
     }
 
     /**
-     * Takes a snapshot on the calling thread. Returns null if a cancellation interrupts the thread, because an error
-     * would then go to Reactor's {@code onErrorDropped} hook.
+     * Takes a snapshot on the calling thread. Returns null if the read fails on an interrupted thread, as after a
+     * cancellation, because an error would then go to Reactor's {@code onErrorDropped} hook.
      */
     static @Nullable LostPackets readNow(Set<DriverSocket.Ports> ports) {
         try {
@@ -85,7 +85,10 @@ public final class LostPackets {
         return Integer.parseInt(address.substring(address.indexOf(':') + 1), 16);
     }
 
-    /** Returns the number of consecutive retransmissions or probes that the socket's peer has not acknowledged. */
+    /**
+     * Returns the number of consecutive unanswered retransmissions or probes, whichever is higher. Zero does not prove
+     * that the peer is alive: it is also the result for a socket that was not requested or not established.
+     */
     public int unanswered(DriverSocket socket) {
         return socket.ports().map(ports -> unanswered.getOrDefault(ports, 0)).orElse(0);
     }

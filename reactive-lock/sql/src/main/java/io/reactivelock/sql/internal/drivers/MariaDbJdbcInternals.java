@@ -53,6 +53,7 @@ final class MariaDbJdbcInternals implements JdbcDriver {
         return (Number) THREAD_ID.of(connection);
     }
 
+    /** Returns true for a single-host client. Reading its socket makes an unknown type of client throw instead. */
     @Override
     public boolean keepsSession(Connection connection) throws ReflectiveOperationException {
         Object client = CLIENT.of(connection);

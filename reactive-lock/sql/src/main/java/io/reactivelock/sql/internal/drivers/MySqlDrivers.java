@@ -9,8 +9,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * Workarounds and option lookups for r2dbc-mysql and r2dbc-mariadb. The lock backends and the guard call them from any
- * thread, with pooled or plain connections. If a wrapper or an unsupported version hides a driver's member, the method
- * continues without it, usually with a one-time warning.
+ * thread. The public methods accept pooled and plain connections. If a wrapper or an unsupported version hides a
+ * driver's member, the method continues without it, usually with a one-time warning.
  */
 public final class MySqlDrivers {
 
@@ -23,8 +23,8 @@ public final class MySqlDrivers {
      * Makes an r2dbc-mysql connection safe for requests from several threads, and ignores other drivers.
      *
      * <p>The {@code RequestQueue} of r2dbc-mysql 1.4.3 supports only one producer, so it can lose one of two concurrent
-     * requests, which then never completes. Cancellations, timeouts and keep-alives all send from a different thread
-     * than the work.
+     * requests, which then never completes. Cancellations, timeouts and keep-alives can all send from a different
+     * thread than the work.
      */
     public static void repairQueue(Connection connection) {
         Connection unwrapped = PooledConnections.unwrap(connection);
@@ -53,9 +53,9 @@ public final class MySqlDrivers {
     }
 
     /**
-     * Closes a connection of any driver, by force if r2dbc-mysql takes too long. Version 1.4.3 queues {@code close()}
-     * behind the running statement, so a connection to an unresponsive server would keep its slot in the pool until TCP
-     * gives up. (G10)
+     * Closes a connection of any driver, by force if an unwrapped r2dbc-mysql connection takes too long. Version 1.4.3
+     * queues {@code close()} behind the running statement, so a connection to an unresponsive server would keep its
+     * slot in the pool until TCP gives up. (G10)
      *
      * @see <a href="https://github.com/asyncer-io/r2dbc-mysql/issues/349">The upstream issue</a>
      */
@@ -82,8 +82,8 @@ public final class MySqlDrivers {
     }
 
     /**
-     * Returns whether the driver sends each statement of a {@code Batch} only after the previous reply. r2dbc-mariadb
-     * does so unless {@code allowMultiQueries} is on. Returns false if a wrapper hides the driver: the guard then keeps
+     * Returns whether the driver is r2dbc-mariadb without {@code allowMultiQueries}, which sends each statement of a
+     * {@code Batch} only after the previous reply. Returns false if a wrapper hides the driver: the guard then keeps
      * the batch whole, which is just as safe.
      */
     public static boolean splitsBatches(Connection connection) {
@@ -95,7 +95,8 @@ public final class MySqlDrivers {
     }
 
     /**
-     * Returns whether r2dbc-mariadb has {@code transactionReplay} on, and so reruns a transaction after a reconnect.
+     * Returns whether r2dbc-mariadb has {@code transactionReplay} on, and so reruns a transaction after a reconnect. If
+     * the option is hidden, it warns once and returns false.
      */
     public static boolean replaysTransactions(ConnectionFactory factory) {
         ConnectionFactory unwrapped = PooledConnections.unwrap(factory);

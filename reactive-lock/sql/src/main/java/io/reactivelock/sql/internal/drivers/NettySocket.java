@@ -24,7 +24,8 @@ import reactor.util.Loggers;
 
 /**
  * The socket of an R2DBC or Vert.x connection, which is a Netty channel. The guard and the lock backends use it to
- * detect and close a dead connection. Any thread may call it, because all changes run on the channel's event loop.
+ * detect and close a dead connection. Any thread may call it, because changes to the channel are queued on its event
+ * loop. They may therefore take effect after the method has returned.
  *
  * <p>The handler that counts bytes is installed only when a count is first requested, so quick calls pay nothing.
  */
@@ -50,21 +51,21 @@ public final class NettySocket implements DriverSocket {
         this.channel = channel;
     }
 
-    /** Returns the channel's only instance, which is kept in a channel attribute. */
+    /** Returns the channel's only instance, which the first call creates and stores in a channel attribute. */
     public static DriverSocket of(Channel channel) {
         Attribute<NettySocket> attribute = channel.attr(KEY);
         NettySocket created = new NettySocket(channel);
         return Objects.requireNonNullElse(attribute.setIfAbsent(created), created);
     }
 
-    /** Returns the socket of a Reactor Netty connection, which all supported R2DBC drivers use. */
+    /** Returns the socket of a Reactor Netty connection, which all supported R2DBC drivers use, or null for null. */
     static @Nullable DriverSocket ofReactor(@Nullable Object connection) {
         return connection == null ? null : of(((DisposableChannel) connection).channel());
     }
 
     /**
      * Returns the activity counter, and schedules the next sample. If the previous sample has not run yet, the event
-     * loop is blocked. That counts as activity, because a reply may be waiting to be read.
+     * loop is assumed to be blocked. That counts as activity, because a reply may be waiting to be read.
      */
     @Override
     public long traffic() {
@@ -75,7 +76,10 @@ public final class NettySocket implements DriverSocket {
         return changes.get();
     }
 
-    /** Returns the number of bytes that have arrived. Counting starts shortly after the first call. */
+    /**
+     * Returns the number of bytes received since counting began. The first call of this method or of {@link #traffic}
+     * starts the counting asynchronously, and it continues across borrowers until the channel closes.
+     */
     public long receivedBytes() {
         if (!isCounting) {
             onEventLoop(this::startCounting);
@@ -125,7 +129,7 @@ public final class NettySocket implements DriverSocket {
         return () -> onEventLoop(() -> undo.forEach(Runnable::run));
     }
 
-    /** Sets an option, and returns the action that restores it. Returns empty if the transport lacks the option. */
+    /** Sets an option, and returns the action that restores it. Returns empty if the option could not be set. */
     private <T> Optional<Runnable> set(ChannelOption<T> option, T value) {
         try {
             T previous = channel.config().getOption(option);

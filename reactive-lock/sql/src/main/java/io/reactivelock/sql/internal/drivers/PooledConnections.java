@@ -22,14 +22,14 @@ public final class PooledConnections {
 
     private PooledConnections() {}
 
-    /** Returns the driver's connection inside pools and other wrappers. */
+    /** Returns the driver's connection, or the first wrapper around it that does not expose it as {@link Wrapped}. */
     public static Connection unwrap(Connection connection) {
         return connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner
                 ? unwrap(inner)
                 : connection;
     }
 
-    /** Returns the driver's factory inside pools and other wrappers. */
+    /** Returns the driver's factory, or the first wrapper around it that does not expose it as {@link Wrapped}. */
     public static ConnectionFactory unwrap(ConnectionFactory factory) {
         return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
                 ? unwrap(inner)
@@ -37,8 +37,9 @@ public final class PooledConnections {
     }
 
     /**
-     * Returns a factory that opens connections outside the pool. It unwraps the pool again for each connection, because
-     * a proxy may replace the pool to change the password, as Spring Cloud's refresh scope does.
+     * Returns a factory that opens connections outside the pool, or borrows them if the pool cannot be unwrapped. It
+     * unwraps the pool again for each connection, because a proxy may replace the pool to change the password, as
+     * Spring Cloud's refresh scope does.
      */
     public static ConnectionFactory unpooled(ConnectionFactory pool) {
         return new UnpooledFactory(pool);
@@ -56,7 +57,7 @@ public final class PooledConnections {
         }
     }
 
-    /** Returns the socket of a connection, or warns once if a wrapper or another version hides it. */
+    /** Returns the socket, or empty if there is none or it is hidden. A hidden socket causes a one-time warning. */
     public static Optional<DriverSocket> socket(Connection connection) {
         Connection physical = unwrap(connection);
         if (physical instanceof BridgedConnection bridged) {
@@ -71,7 +72,10 @@ public final class PooledConnections {
         socket(connection).ifPresent(DriverSocket::reset);
     }
 
-    /** Returns a connection to its pool, or {@linkplain #discard discards} it, and then runs the callback. */
+    /**
+     * Returns a connection to its pool, or {@linkplain #discard discards} it if it is unusable. The callback runs
+     * afterwards, even if the close fails or times out.
+     */
     public static void release(
             Connection connection, boolean isUnusable, ReplyTimeouts timeouts, Context context, Runnable then) {
         if (isUnusable) {
@@ -82,8 +86,9 @@ public final class PooledConnections {
     }
 
     /**
-     * Closes a broken connection permanently. The driver's connection is closed first, so the pool drops it on its
-     * return and resolves the host name again for the next one. Both steps run even after a cancel.
+     * Closes a connection permanently, on subscription. The driver's connection is closed first, so the pool drops it
+     * on its return and resolves the host name again for the next one. Both steps run even after a cancel, and a
+     * failure or timeout of either is only logged.
      */
     public static Mono<Void> discard(Connection connection, ReplyTimeouts timeouts) {
         return Mono.create(sink -> {
@@ -110,8 +115,9 @@ public final class PooledConnections {
     }
 
     /**
-     * Closes a healthy connection whose session settings the library has changed. A bridged JDBC connection restores
-     * its settings, because it may belong to the application's pool. Any other connection is discarded.
+     * Closes a healthy connection whose session settings the library has changed. A bridged JDBC connection that
+     * belongs to the application's pool returns there with its settings restored, unless {@link #neverReuse} has marked
+     * it. Any other connection is discarded.
      */
     public static Mono<Void> retire(Connection connection, ReplyTimeouts timeouts) {
         return connection instanceof BridgedConnection

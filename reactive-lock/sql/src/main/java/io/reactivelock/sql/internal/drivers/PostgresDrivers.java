@@ -45,7 +45,10 @@ public final class PostgresDrivers {
                 : Mono.fromRunnable(() -> DriverParts.INTERRUPT.warnOnce(unwrapped));
     }
 
-    /** Returns the payloads of the notifications on a channel, unless a wrapper hides the driver. */
+    /**
+     * Returns the payloads of the notifications on a channel, or empty if a wrapper hides the driver. The caller must
+     * execute {@code LISTEN} itself.
+     */
     public static Optional<Flux<String>> notifications(Connection connection, String channel) {
         Connection unwrapped = PooledConnections.unwrap(connection);
         if (unwrapped instanceof BridgedConnection bridged) {
@@ -59,7 +62,7 @@ public final class PostgresDrivers {
                 : Optional.empty();
     }
 
-    /** Returns the server's function that raised an error or a notice, if the driver exposes it. */
+    /** Returns the server's function that raised an error or a notice, or null if the driver does not expose it. */
     public static @Nullable String routine(Throwable error) {
         if (error instanceof BridgedConnection.Report bridged) {
             return bridged.routine().orElse(null);
@@ -70,9 +73,9 @@ public final class PostgresDrivers {
     }
 
     /**
-     * Returns whether a result segment is an error or only a notice; r2dbc-postgresql 1.1.3 emits both as a
+     * Returns true if a result segment is an error, and false for a notice; r2dbc-postgresql 1.1.3 emits both as a
      * {@code Result.Message}. The severity decides, because a notice can have any SQLSTATE. The SQLSTATE is used only
-     * if the severity is unavailable, as behind some proxies and wrappers.
+     * if the severity is unavailable, as on a bridged JDBC connection and behind some proxies and wrappers.
      */
     public static boolean isError(Result.Message message) {
         String severity = HAS_R2DBC_DRIVER && message.exception() instanceof PostgresqlException serverError

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 interface R2dbcDriver {
 
-    /** Returns whether a connection, a factory or their metadata belong to this driver. */
+    /** Returns whether a connection, a factory or their metadata belong to this driver. It does not unwrap. */
     boolean owns(Object object);
 
     /** Returns the Reactor Netty connection that the driver currently uses, or null if there is none. */

@@ -6,8 +6,8 @@ import java.util.List;
 
 /**
  * Identifies the R2DBC driver behind a connection, and inspects the connection through its {@link R2dbcDriver}. The
- * guard uses the answers to skip work that only wrappers or reconnecting drivers need, and the lock backends read the
- * session id. Drivers are recognised by package name, because each of them is optional. Thread-safe.
+ * guard uses the answers to skip work that only wrappers or reconnecting drivers need, and both it and the lock
+ * backends read the session id. Drivers are recognised by package name, because each of them is optional. Thread-safe.
  */
 public final class R2dbcDrivers {
     private static final List<R2dbcDriver> ALL = List.of(

@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the network connection, session id and options of r2dbc-mariadb 1.3 and 1.4 by reflection, for
- * {@link R2dbcDrivers} and {@link MySqlDrivers}. With a multi-host URL, the connection's client delegates to the client
- * of the current host. Stateless.
+ * {@link PooledConnections}, {@link R2dbcDrivers} and {@link MySqlDrivers}. With a multi-host URL, the connection's
+ * client delegates to the client of the current host. Stateless.
  */
 final class R2dbcMariaDbInternals implements R2dbcDriver {
     static final R2dbcMariaDbInternals DRIVER = new R2dbcMariaDbInternals();
@@ -51,6 +51,7 @@ final class R2dbcMariaDbInternals implements R2dbcDriver {
         return current == null ? null : TRANSPORT.of(current.get());
     }
 
+    /** Returns true for a single-host client. Reading its transport makes an unknown type of client throw instead. */
     @Override
     public boolean keepsSession(Connection connection) throws ReflectiveOperationException {
         Object client = CLIENT.of(connection);

@@ -57,7 +57,7 @@ final class R2dbcMySqlInternals implements R2dbcDriver {
 
     /**
      * Makes the driver's single-producer request queue thread-safe. The queue is wrapped rather than replaced, to keep
-     * the requests that are already waiting. Returns false if it was wrapped before.
+     * the requests that are already waiting. Returns true if this call wrapped it, and false if an earlier one did.
      */
     static boolean synchronizeQueue(Connection connection) throws ReflectiveOperationException {
         Object requests = Objects.requireNonNull(REQUESTS.of(CLIENT.of(connection)), "the driver's queue");

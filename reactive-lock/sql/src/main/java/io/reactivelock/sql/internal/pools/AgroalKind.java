@@ -63,7 +63,10 @@ final class AgroalKind implements PoolKind {
         return adapter == null ? Optional.empty() : Optional.of(adapter.getConnection());
     }
 
-    /** Marks the handler only while it is checked out. A marked idle one would stay in the pool unused forever. */
+    /**
+     * Marks the handler only while it is checked out. A marked idle one would stay in the pool unused forever. The
+     * result reports success whenever the handler is found, even if it was not marked.
+     */
     @Override
     public Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
             throws ReflectiveOperationException {
@@ -76,8 +79,8 @@ final class AgroalKind implements PoolKind {
     }
 
     /**
-     * Searches the pool for a connection's handler. This is needed when another proxy hides Agroal's {@code
-     * ConnectionWrapper}, which {@code unwrap} cannot return.
+     * Searches the pool for a connection's handler, and returns null if the pool is null or has none. The search is
+     * needed when another proxy hides Agroal's {@code ConnectionWrapper}, which {@code unwrap} cannot return.
      */
     private static @Nullable Object findHandler(@Nullable Object pool, Connection physical)
             throws ReflectiveOperationException {

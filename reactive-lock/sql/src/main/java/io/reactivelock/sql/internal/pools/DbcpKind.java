@@ -39,7 +39,10 @@ final class DbcpKind implements PoolKind {
         return Optional.ofNullable((Connection) CONNECT.of(FACTORY.of(pool)));
     }
 
-    /** Only recognises the handle. DBCP checks {@code isClosed()} on each return, so it needs no notification. */
+    /**
+     * Recognises DBCP's handle, and changes nothing. DBCP checks {@code isClosed()} on each return, so the eviction
+     * succeeds if the handle reports that it is closed after the caller has closed the physical connection.
+     */
     @Override
     public Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical) {
         return JdbcConnections.unwrap(handle, POOLED_TYPE).map(pooled -> handle::isClosed);

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * The adapter through which {@link KnownPools} uses HikariCP 5.1 to 7.1.
  *
  * <p>An eviction runs a statement on the closed connection, because HikariCP discards a connection that fails with a
- * connection SQLSTATE. Unlike {@code evictConnection}, this also works behind a wrapper or a router.
+ * connection SQLSTATE. Unlike {@code evictConnection}, this needs no access to the pool, so it also works behind a
+ * router. A wrapped handle is recognised only if its data source unwraps to HikariCP.
  */
 final class HikariKind implements PoolKind {
     private static final String PACKAGE = "com.zaxxer.hikari.";
@@ -34,6 +35,7 @@ final class HikariKind implements PoolKind {
         return POOL_TYPE;
     }
 
+    /** Starts the pool if necessary. Unlike {@link #unpooledSource}, it applies no catalog, schema or init SQL. */
     @Override
     public Optional<Connection> connect(Object pool) throws SQLException {
         return Optional.of(PoolAccess.of(pool).logIn());
@@ -137,7 +139,7 @@ final class HikariKind implements PoolKind {
             }
         }
 
-        /** Applies the settings that decide which tables a statement finds. */
+        /** Turns auto-commit on, and applies the settings that decide which tables a statement finds. */
         private void prepare(Connection connection) throws SQLException {
             connection.setAutoCommit(true);
             if (pool.getCatalog() != null) {

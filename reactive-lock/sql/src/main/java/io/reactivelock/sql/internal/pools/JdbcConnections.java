@@ -14,7 +14,7 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Unwraps and evicts pooled JDBC connections, for the guard and the JDBC lock backend. All methods block. A
+ * Unwraps and evicts pooled JDBC connections, for the guard and the JDBC lock backend. Any method may block. A
  * <em>handle</em> is the connection that a pool returns; the <em>physical</em> connection is the driver's, below it.
  *
  * <p>{@link Connection#abort} alone does not evict: most pools forward it and hand out the dead connection again, and a
@@ -51,7 +51,8 @@ public final class JdbcConnections {
 
     /**
      * Returns the driver's connection, which is the same object for each borrower. The known drivers' types are tried
-     * first, because some pools return their own handle for {@code unwrap(Connection.class)}.
+     * first, because some pools return their own handle for {@code unwrap(Connection.class)}. With an unknown or hidden
+     * driver, the result may therefore still be a handle.
      */
     public static Connection unwrapPhysical(Connection handle) throws SQLException {
         Optional<Object> known = unwrap(handle, JdbcDrivers.connectionTypes(handle));
@@ -73,10 +74,11 @@ public final class JdbcConnections {
 
     /**
      * Closes the physical connection, even during a statement, and makes its pool discard it. The borrower must still
-     * close the handle. This method never throws.
+     * close the handle. If the handle is closed but the physical connection is open, this method does nothing and
+     * returns true, because another borrower may have the session. It never throws.
      *
      * @param physical the result of {@link #unwrapPhysical} at checkout, because a closed connection no longer unwraps
-     * @return false if the pool may hand out the connection again, which is also logged once
+     * @return false if the pool may hand out the dead connection again, which is logged once per data source class
      */
     public static boolean evict(DataSource source, Connection handle, Connection physical) {
         try {

@@ -42,7 +42,8 @@ public final class KnownPools {
     record Found(PoolKind kind, Object pool) {}
 
     /**
-     * Opens a connection with the pool's credentials but outside it, which works even if the pool is exhausted.
+     * Opens a connection with the pool's credentials but outside it, which works even if the pool is exhausted. Unlike
+     * with {@link #unpooledSource}, the pool's catalog, schema and init SQL may not be applied.
      *
      * @return empty if the pool is unknown, or if its version or settings do not allow this
      */
@@ -78,7 +79,10 @@ public final class KnownPools {
                 : JdbcConnections.unwrap(source, kind.poolType());
     }
 
-    /** Returns whether all connections of a data source are known to lead to one address. Any other may be a router. */
+    /**
+     * Returns whether the data source is, or extends, a known pool or driver class, and so is assumed to use one JDBC
+     * URL. That URL may list several hosts. Any other class, including a wrapper, may be a router.
+     */
     public static boolean hasSingleAddress(DataSource source) {
         for (Class<?> type = source.getClass(); type != null; type = type.getSuperclass()) {
             Stream<String> poolPrefixes = ALL.stream().flatMap(kind -> kind.packagePrefixes().stream());
@@ -89,7 +93,10 @@ public final class KnownPools {
         return false;
     }
 
-    /** Begins to evict a connection from its pool. Returns empty if no supported pool recognises the connection. */
+    /**
+     * Begins to evict a connection from its pool. Returns empty if no supported pool recognises the connection. If the
+     * pool's internals are hidden, it warns once and returns an eviction that reports failure.
+     */
     static Optional<PoolKind.Eviction> beginEviction(DataSource source, Connection handle, Connection physical)
             throws SQLException {
         for (PoolKind kind : ALL) {
@@ -125,7 +132,7 @@ public final class KnownPools {
                         .isPresent();
     }
 
-    /** Returns a source of connections that are configured like the pool's, if the pool supports that. */
+    /** Returns a source of unpooled connections that see the pool's tables, or empty unless the pool is HikariCP. */
     public static Optional<UnpooledSource> unpooledSource(DataSource source) throws SQLException {
         for (PoolKind kind : ALL) {
             Optional<UnpooledSource> unpooledSource = kind.unpooledSource(source);

@@ -9,16 +9,17 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An adapter for one JDBC pool library: it evicts connections, and opens connections outside the pool. Only
- * {@link KnownPools} calls it. An implementation is stateless, and must load without its library on the class path. Its
- * methods may block.
+ * An adapter for one JDBC pool library: it evicts connections, and opens connections outside the pool.
+ * {@link KnownPools} holds one instance per library. An implementation is stateless, and must load without its library
+ * on the class path. Its methods may block.
  *
  * <p>A method throws {@link ReflectiveOperationException} if the installed version of the pool lacks an internal
- * member. The caller then warns once.
+ * member. The caller then warns once. The subclass {@code InvocationTargetException} instead carries an error of the
+ * pool or driver, such as a failed login.
  */
 interface PoolKind {
 
-    /** Returns the class name prefixes of this library's data sources, each of which connects to a single address. */
+    /** Returns the class name prefixes of this library's data sources, each of which is assumed to use one JDBC URL. */
     List<String> packagePrefixes();
 
     /** Returns the type to which a data source is unwrapped to get the {@code pool} argument of the other methods. */
@@ -37,7 +38,7 @@ interface PoolKind {
      * @param pool the pool of this kind behind the data source, or null if there is none or a wrapper hides it
      * @param handle the borrower's connection, which may be a wrapper around the pool's own handle
      * @param physical the driver's connection below the handle, which may already be closed
-     * @return empty if the connection does not come from a pool of this kind
+     * @return empty if the connection does not come from a pool of this kind, or cannot be traced to it
      */
     Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
             throws SQLException, ReflectiveOperationException;
@@ -49,8 +50,8 @@ interface PoolKind {
 
     /**
      * Returns whether {@code source} is exactly this library's pool, and may hand out a connection inside the
-     * transaction of its init SQL or test query. {@link PoolSetUp} then commits that transaction. This method does not
-     * block.
+     * transaction of its schema setting, init SQL or test query. On PostgreSQL, {@link PoolSetUp} then commits that
+     * transaction unless it has written data. This method does not block.
      */
     default boolean leavesSetUpOpen(DataSource source) {
         return false;
@@ -69,7 +70,8 @@ interface PoolKind {
         Eviction DONE = () -> true;
 
         /**
-         * Notifies the pool, and returns whether it will certainly discard the connection once the handle is closed.
+         * Notifies the pool if that is still necessary, and returns whether it will certainly discard the connection
+         * once the handle is closed.
          */
         boolean finish() throws SQLException;
     }

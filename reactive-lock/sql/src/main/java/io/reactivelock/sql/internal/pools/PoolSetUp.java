@@ -11,11 +11,11 @@ import javax.sql.DataSource;
 /**
  * Ends the transaction that a pool's own set-up statements leave open on PostgreSQL.
  *
- * <p>With {@code autoCommit=false}, HikariCP (as of 7.1) does not commit after it applies {@code schema},
+ * <p>With {@code autoCommit=false}, HikariCP (as of 7.1) by default does not commit after it applies {@code schema},
  * {@code connectionInitSql} or {@code connectionTestQuery}; see
  * <a href="https://github.com/brettwooldridge/HikariCP/issues/1369">its issue</a>. A rollback by this library would
  * undo those settings for all later borrowers, and a fence cannot be advanced inside that transaction. The guard and
- * the Spring integration therefore call {@link #commit} before they use a connection. All methods block. (E5)
+ * the Spring integration therefore call {@link #commit} before they use a connection. Any method may block. (E5)
  */
 public final class PoolSetUp {
 
@@ -32,7 +32,9 @@ public final class PoolSetUp {
 
     /**
      * Commits the pool's set-up transaction, as the first commit of any borrower would. A transaction that has written
-     * data stays open, with a warning. If the server cannot tell whether it has, the transaction is rolled back.
+     * data stays open, with a warning. If the server cannot tell whether it has, the transaction is rolled back. This
+     * method does nothing unless the driver is pgjdbc and {@code source} is a {@code HikariDataSource} with those
+     * settings that is neither wrapped nor subclassed.
      *
      * @param connection a connection that was just borrowed from {@code source}; it is closed if this method fails
      * @return the same connection
@@ -83,8 +85,9 @@ public final class PoolSetUp {
     }
 
     /**
-     * Warns once if {@link #commit} has to skip a PostgreSQL pool because it is wrapped or subclassed. That code may
-     * have added its own statements to the transaction.
+     * Warns once per data source class if a pool leaves its set-up uncommitted, but {@link #commit} has to skip it
+     * because a wrapper or subclass may have added its own statements to the transaction. The caller must check that
+     * the database is PostgreSQL.
      */
     public static void warnIfWrapped(DataSource source) {
         if (KnownPools.wrapsOpenSetUp(source)) {

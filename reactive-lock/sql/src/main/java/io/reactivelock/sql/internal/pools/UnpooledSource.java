@@ -12,7 +12,10 @@ import javax.sql.DataSource;
  */
 public interface UnpooledSource {
 
-    /** Returns a new connection in auto-commit, with the pool's current credentials. This method blocks. */
+    /**
+     * Opens a connection in auto-commit mode with the pool's current credentials, which the caller must close. This
+     * method blocks, and starts the pool if necessary.
+     */
     Connection connect() throws SQLException;
 
     /** Returns the JDBC URL, if it is known without a connection. */
