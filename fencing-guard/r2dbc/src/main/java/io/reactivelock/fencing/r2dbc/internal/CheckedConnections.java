@@ -41,7 +41,10 @@ public final class CheckedConnections {
     private final Function<ContextView, @Nullable Object> frameworkTransaction;
     private final ReplyTimeouts leakTimer = ConnectionLeakDetector.newTimer();
 
-    /** The guard for leases that the guard of another pool has fenced. It is created on first use. */
+    /**
+     * The guard of {@link #acquire} and {@link #follow}, whose tokens may have been fenced through another pool. It is
+     * created on first use, and keeps the options of the guard that fenced that call's first token.
+     */
     private volatile @Nullable SqlGuard<Connection> secondaryGuard;
 
     /**
@@ -58,7 +61,10 @@ public final class CheckedConnections {
         leases.use();
     }
 
-    /** Returns the registry of fenced leases for the driver's factory behind any pools and proxies. */
+    /**
+     * Returns the registry of fenced leases for the driver's factory behind any pools and proxies. It is created on
+     * demand, and lasts only while a caller keeps a reference to it.
+     */
     public static synchronized FencedLeases<Connection> leasesOf(ConnectionFactory factory) {
         ConnectionFactory database = PooledConnections.unwrap(factory);
         WeakReference<FencedLeases<Connection>> known = LEASES.get(database);
@@ -71,7 +77,9 @@ public final class CheckedConnections {
     }
 
     /**
-     * Checks out a connection, and wraps it if the subscriber's Context has a lease that is fenced in this database.
+     * Checks out a connection, and wraps it if the subscriber's Context has a lease that is fenced in this database and
+     * is not exempt from checks. Only then does the {@code silenceLimit} bound the wait for the pool. A connection that
+     * is already fenced is not wrapped again.
      */
     public Mono<Connection> create(Publisher<? extends Connection> request) {
         return Mono.deferContextual(context -> {
@@ -90,7 +98,7 @@ public final class CheckedConnections {
         });
     }
 
-    /** Returns the tokens of a Context that a guard has fenced in any database. */
+    /** Returns a Context's tokens that a guard has fenced in any database, by lock name, or none if it is exempt. */
     public static SortedMap<String, FencingToken> fencedTokens(ContextView context) {
         return FencedLeases.anywhere(context);
     }
@@ -161,7 +169,7 @@ public final class CheckedConnections {
         return new FencedLeases.Chain<>(guard, tokens, Context.of(context).delete(ConnectionTemplate.class));
     }
 
-    /** Returns whether the commits of a connection are checked against a token. */
+    /** Returns whether the connection is, or wraps, a fenced connection whose commits check this token. */
     public static boolean checks(Connection connection, FencingToken token) {
         FencedR2dbcConnection fenced = unwrapFenced(connection);
         return fenced != null && fenced.leases.tokens().containsValue(token);

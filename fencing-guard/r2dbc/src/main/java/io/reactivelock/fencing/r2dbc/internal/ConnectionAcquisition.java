@@ -16,7 +16,7 @@ import reactor.util.Loggers;
 import reactor.util.context.Context;
 
 /**
- * Checks out and prepares a connection for a lock holder, and hides cancellations from the pool. (G7)
+ * Checks out and prepares a connection for a lock holder, and decides whether the pool sees a cancellation. (G7)
  * {@link CheckedConnections} returns it in place of the pool's publisher. Signals can arrive on any thread.
  *
  * <p>r2dbc-pool 1.0 takes a connection back when its request is cancelled, even after it has emitted that connection,
@@ -43,7 +43,8 @@ final class ConnectionAcquisition extends Mono<Connection> {
     /**
      * Creates a publisher that subscribes to {@code request} on the first demand.
      *
-     * @param deadline fails when the wait for the pool has lasted too long
+     * @param deadline fails when the wait for the pool has lasted too long; a connection that arrives later is closed.
+     *     It does not limit the preparation
      * @param prepare emits the connection for the subscriber, or closes its argument and fails
      */
     ConnectionAcquisition(
@@ -139,6 +140,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
             }
         }
 
+        /** Stops the deadline, and returns whether this call has ended the checkout and must signal that. */
         private boolean endWithoutConnection() {
             timer.dispose();
             return state.compareAndSet(State.ACQUIRING, State.ENDED);

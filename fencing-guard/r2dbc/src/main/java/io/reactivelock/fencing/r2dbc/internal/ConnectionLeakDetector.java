@@ -13,9 +13,9 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Closes a fenced connection that Spring has leaked, once one of its leases has ended and it has been idle for five
- * seconds. Each {@link FencedR2dbcConnection} has one detector, and calls it from any thread. The checks run on a
- * timer.
+ * Closes a fenced connection that Spring has leaked, once one of its leases has ended and it has been idle between two
+ * checks, which run on a timer every five seconds. Each {@link FencedR2dbcConnection} has one detector and calls it
+ * from any thread, but starts it only if it was checked out in a framework's transaction context.
  *
  * <p>Spring Framework 7 leaks a connection after a cancellation inside {@code REQUIRES_NEW} (spring-framework#32115) or
  * just after {@code BEGIN}, and after a statement in the Context of an ended transaction. {@link ConnectionAcquisition}
@@ -24,7 +24,7 @@ import reactor.util.Loggers;
 final class ConnectionLeakDetector {
     private static final Logger LOG = Loggers.getLogger(ConnectionLeakDetector.class);
 
-    /** How long a connection must be idle to count as leaked. */
+    /** The interval of the checks, and therefore the minimum idle time of a connection that counts as leaked. */
     private static final Duration IDLE_TIME = Duration.ofSeconds(5);
 
     private final Disposable.Swap timer = Disposables.swap();

@@ -22,7 +22,10 @@ enum DriverKind {
     /** r2dbc-mysql 1.4 runs all bindings before any later request, and stops at the first error. */
     MYSQL;
 
-    /** Identifies the driver by the connection's metadata object, which pools and proxies pass on unchanged. */
+    /**
+     * Identifies the driver by the connection's metadata object, which pools and proxies pass on unchanged. An unknown
+     * driver counts as {@link #MYSQL} if its factory names MySQL or MariaDB, and otherwise as {@link #POSTGRESQL}.
+     */
     static DriverKind of(R2dbcSession session) {
         if (!session.pool().isMySql()) {
             return POSTGRESQL;

@@ -18,8 +18,10 @@ import org.reactivestreams.Publisher;
 
 /**
  * The invocation handler behind the {@link Connection}, {@link Statement} and {@link Batch} proxies that an application
- * gets under a fenced lease. It runs on the caller's thread. Calls such as {@code bind} go straight to the driver. A
- * publisher that sends SQL is replaced with one that {@link FencedR2dbcConnection} queues when it is subscribed.
+ * gets under a fenced lease. Each proxy has its own handler, which runs on the caller's thread. Calls such as
+ * {@code bind} go straight to the driver. A publisher that sends SQL is replaced with one that
+ * {@link FencedR2dbcConnection} queues when it is subscribed. Only {@code validate}, {@code cancelRequest} and
+ * {@code getNotifications} skip that queue.
  */
 final class FencedConnectionHandler extends Handle {
     private final FencedR2dbcConnection connection;
@@ -139,8 +141,9 @@ final class FencedConnectionHandler extends Handle {
     }
 
     /**
-     * Returns one request for each SQL string, if the driver sends them separately. A batch that reads
-     * {@code ROW_COUNT()} is not split, because the guard's commit between two statements would overwrite that value.
+     * Returns one request for each SQL string, if there are several and the driver sends them separately, or else an
+     * empty list. A batch that reads {@code ROW_COUNT()} is not split, because the guard's commit between two
+     * statements would overwrite that value.
      */
     private List<Supplier<UserRequest>> splitBatch() {
         if (batchSql.size() < 2 || statement.asksForCounts() || !MySqlDrivers.splitsBatches(connection.delegate)) {
@@ -159,7 +162,10 @@ final class FencedConnectionHandler extends Handle {
         return BarrierHandler.withTypeOf(request.publisher(), connection.send(request));
     }
 
-    /** Wraps a value that the driver has returned, so that it cannot send SQL past the guard. */
+    /**
+     * Wraps a value that the driver has returned, so that it cannot send SQL past the guard. A value through which no
+     * SQL can be sent is returned unchanged. So is the target, which {@link Handle} replaces with its proxy.
+     */
     private @Nullable Object wrap(@Nullable Object value, UserStatement effects) {
         if (value instanceof Publisher<?> request) {
             return send(new UserRequest(target, request, effects));

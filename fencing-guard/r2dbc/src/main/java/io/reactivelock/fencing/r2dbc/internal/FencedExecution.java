@@ -13,9 +13,10 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * Surrounds one execution of an application's statement with the guard's own SQL. For a write in auto-commit, that is a
- * transaction with an entry check and a commit check. For SQL that may begin or end a transaction, the last step finds
- * out whether one is open.
+ * Surrounds one execution of an application's statement with the guard's own SQL. For a write in auto-commit, that is
+ * usually a transaction with an entry check and a commit check. A statement that can commit by itself may run under
+ * session-level locks instead. For SQL that may begin or end a transaction, the last step finds out whether one is
+ * open.
  *
  * <p>{@link BufferedRequest} runs it while the connection's queue is held, and never cancels it. The steps continue on
  * the driver's threads.
@@ -32,7 +33,7 @@ record FencedExecution(
 
     /**
      * Runs the step before the statement, the body, and the step after it. Emits whether the connection is still
-     * usable.
+     * usable, which does not imply that the statement has succeeded. An error of a step or of the body fails the Mono.
      *
      * @param body sends the statement and reads the whole reply; it reports driver errors to the barrier
      * @param isCancelled whether the application has cancelled its subscription
@@ -73,8 +74,9 @@ record FencedExecution(
     }
 
     /**
-     * Rolls back a cancelled auto-commit statement if a lease is lost. The loss cancels the work and is reported to the
-     * caller at once, so the guard must not commit afterwards. (B7)
+     * Rolls back a cancelled auto-commit statement and fails if a lease is lost, unless the statement may have
+     * committed by itself. The loss cancels the work and is reported to the caller at once, so the guard must not
+     * commit afterwards. (B7)
      */
     private Mono<Void> rollBackIfLeaseLost() {
         boolean canRollBack = isAutoCommitStatement && !transaction.fence().mayCommit(statement);

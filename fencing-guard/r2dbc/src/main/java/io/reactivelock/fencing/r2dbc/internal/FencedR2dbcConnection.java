@@ -26,8 +26,9 @@ import reactor.util.context.Context;
 
 /**
  * Orders the requests on a connection that an application has checked out under fenced leases, and returns the
- * connection to its pool. {@link FencedConnectionHandler} calls it from any thread. Requests start one at a time, in
- * the order of their subscriptions. {@link TransactionController} supplies the transaction logic that they run.
+ * connection to its pool. Each checkout has one instance, which {@link FencedConnectionHandler} calls from any thread.
+ * Requests start one at a time, in the order of their subscriptions. {@link TransactionController} supplies the
+ * transaction logic that they run.
  *
  * <pre>
  * request                                        the next request starts when
@@ -40,7 +41,9 @@ import reactor.util.context.Context;
  * </pre>
  *
  * <p>A write that is subscribed during a rollback is rejected, unless a new transaction begins before it. It belongs to
- * cancelled work, and would otherwise run in auto-commit. Every request after the close is rejected.
+ * cancelled work, and would otherwise run in auto-commit. Statements and transaction control are rejected after the
+ * close, except for a rollback after {@link #closeAfterCancel}. {@link #validate} and {@link #cancelRequest} are not
+ * queued.
  */
 final class FencedR2dbcConnection {
     final Connection delegate;
@@ -53,22 +56,22 @@ final class FencedR2dbcConnection {
     private final ConnectionLeakDetector leakDetector = new ConnectionLeakDetector();
     private final boolean isManagedByFramework;
 
-    /** Whether the close has been subscribed. Requests that were queued before it still run. */
+    /** Whether the close has been subscribed. Requests that were queued before it still run, unless it times out. */
     private volatile boolean isClosed;
 
     /** Whether {@link #closeAfterCancel} has taken over the close. */
     private volatile boolean isCancelled;
 
     /**
-     * Whether the close has started or timed out. Later requests are rejected, because the connection may have another
-     * user by then. (G7)
+     * Whether the close has reached the head of the queue, or has timed out. Later requests are rejected, because the
+     * connection may have another user by then. (G7)
      */
     private volatile boolean isReleased;
 
     /**
      * Wraps a connection that has just been checked out.
      *
-     * @param leakTimer the timer for leak detection, or null unless a framework's transaction manages the connection
+     * @param leakTimer the timer for leak detection, or null outside a framework's transaction context
      */
     FencedR2dbcConnection(
             Connection delegate, FencedLeases.Chain<Connection> leases, @Nullable ReplyTimeouts leakTimer) {
@@ -192,6 +195,7 @@ final class FencedR2dbcConnection {
 
     /**
      * Queues a commit. If it has to wait for earlier requests and a lease is lost meanwhile, it rolls back and fails.
+     * If it need not wait, or a lease had already ended, the commit check alone decides whether the token is stale.
      */
     Mono<Void> commit() {
         return unlessClosed(Mono.defer(() -> {
@@ -219,7 +223,11 @@ final class FencedR2dbcConnection {
         return Mono.defer(() -> isClosed ? Mono.empty() : Mono.from(request).then());
     }
 
-    /** Rolls back an open transaction, and releases the connection. All subscribers share one uncancellable close. */
+    /**
+     * Rolls back an open transaction, and releases the connection. All subscribers share one uncancellable close. If
+     * the rollback fails, or it and the earlier requests exceed the reply timeout, the connection is discarded and no
+     * error is signalled.
+     */
     Mono<Void> close() {
         return closing;
     }

@@ -29,7 +29,8 @@ final class QueuedRequest {
     /**
      * Joins the queue.
      *
-     * @param prepare runs at the head of the queue, and ends with {@link #deliver}
+     * @param prepare runs at the head of the queue, and ends with {@link #deliver}; if it throws or fails, the
+     *     subscriber receives that error instead
      */
     void enqueue(RequestQueue queue, Function<QueuedRequest, Mono<Void>> prepare) {
         subscriber.onCancel(() -> isCancelled = true);
@@ -55,7 +56,10 @@ final class QueuedRequest {
         return subscriber.contextView();
     }
 
-    /** Emits the publisher. The subscriber subscribes at once, so the driver has the request before the next starts. */
+    /**
+     * Emits the publisher during this call, and returns an empty Mono. Unless it has cancelled, the subscriber
+     * subscribes at once, so this request starts before the next one.
+     */
     Mono<Void> deliver(Flux<Object> request) {
         subscriber.success(request);
         return Mono.empty();

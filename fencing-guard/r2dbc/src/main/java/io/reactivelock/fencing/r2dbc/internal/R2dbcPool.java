@@ -42,12 +42,18 @@ public final class R2dbcPool implements SqlPool<Connection> {
                 new ReplyTimeouts(Objects.requireNonNull(options, "options").replyTimeout());
     }
 
-    /** Returns the runner through which a guard or a tool executes its calls on this factory. */
+    /**
+     * Creates a runner through which a guard or a tool executes its calls on this factory. All runners on the same
+     * driver's factory share their fenced leases.
+     */
     public static CallRunner<Connection> runner(ConnectionFactory factory, FencingGuardOptions options) {
         return new CallRunner<>(new R2dbcPool(factory, options), options, CheckedConnections.leasesOf(factory));
     }
 
-    /** Returns whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. */
+    /**
+     * Returns whether the factory's metadata, which pools and proxies pass on, names MySQL or MariaDB. Any other
+     * factory, including one without metadata, is treated as PostgreSQL.
+     */
     public static boolean isMySql(ConnectionFactory factory) {
         try {
             return ProductNames.isMySql(factory.getMetadata().getName());
@@ -99,7 +105,11 @@ public final class R2dbcPool implements SqlPool<Connection> {
         return timeouts;
     }
 
-    /** Returns an error's SQLSTATE, a substitute for a lost connection, or null if it is not a database error. */
+    /**
+     * Returns an error's SQLSTATE, or {@code 25P02} for a commit that rolled back an aborted transaction. A timeout, a
+     * closed connection and any other R2DBC error without a SQLSTATE count as {@link FenceErrors#LOST}. Returns null
+     * for all remaining errors.
+     */
     @Override
     public @Nullable String state(Throwable error) {
         if (!(error instanceof R2dbcException driverError)) {
@@ -114,7 +124,8 @@ public final class R2dbcPool implements SqlPool<Connection> {
     }
 
     /**
-     * Returns MySQL's error number. Numbers below 1000, and 9000, come from the driver and count as a lost connection.
+     * Returns MySQL's error number. Numbers below 1000, and 9000, come from the driver and count as a lost connection,
+     * as do a timeout and a closed connection. Any other non-R2DBC error yields {@link MySqlErrors#NONE}.
      */
     @Override
     public int number(Throwable error) {

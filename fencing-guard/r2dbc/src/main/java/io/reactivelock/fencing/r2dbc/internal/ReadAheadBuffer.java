@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers the values that a {@link TrackedRequest} reads ahead of its subscriber's demand, and emits them in order as
- * demand arrives. The driver's thread adds values, and any thread may drain them.
+ * demand arrives. The driver's thread adds values, and any thread may drain them. It serves one subscription, and has
+ * no size limit of its own.
  */
 final class ReadAheadBuffer {
     private final Queue<Object> values = new ConcurrentLinkedQueue<>();
@@ -34,7 +35,10 @@ final class ReadAheadBuffer {
         drain();
     }
 
-    /** Emits values while there is demand. If another thread is draining, that thread does the work. */
+    /**
+     * Emits values while there is demand, and then the terminal signal if it is set and no value is left. If another
+     * thread is draining, that thread does the work.
+     */
     void drain() {
         if (drains.getAndIncrement() != 0) {
             return;

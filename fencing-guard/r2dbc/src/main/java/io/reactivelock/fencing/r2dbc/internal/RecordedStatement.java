@@ -33,7 +33,10 @@ final class RecordedStatement {
     private @Nullable Call settings;
 
     private boolean isBound;
+
+    /** Whether every value bound so far can be sent twice. A stream or buffer rules out all later retries. */
     private boolean isRepeatable = true;
+
     private boolean returnsKeys;
 
     /** The bindings that {@code add} has saved, or null before the first. */
@@ -104,7 +107,10 @@ final class RecordedStatement {
                 connection.controller.isAutoCommit() ? replay(values, connection.delegate.createStatement(sql)) : null);
     }
 
-    /** Returns the request of {@code execute}, and throws what the driver throws for incomplete bindings. */
+    /**
+     * Calls the driver's {@code execute} without subscribing, and on MySQL clears the recorded bindings. Throws what
+     * the driver throws for incomplete bindings.
+     */
     UserRequest execute(Statement delegate) {
         Statement whole = needsRebuild ? rebuild() : delegate;
         UserRequest request = savedBindings == null ? single(whole, binds, settings) : batch(whole, savedBindings);

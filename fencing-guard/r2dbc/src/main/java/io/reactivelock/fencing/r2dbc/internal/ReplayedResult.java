@@ -23,7 +23,8 @@ import reactor.core.publisher.SynchronousSink;
 /**
  * The invocation handler of the {@link Result} that an application gets from a {@link BufferedRequest}. The guard has
  * already consumed the driver's result, so this class implements {@code map}, {@code flatMap}, {@code filter} and
- * {@code getRowsUpdated} on a {@link BufferedResult}, as that driver would. It can be consumed once, on any thread.
+ * {@code getRowsUpdated} on a {@link BufferedResult}, as that driver would. A result and its filtered views can be
+ * consumed once in total, on any thread.
  */
 final class ReplayedResult extends Handle {
     private final BufferedResult result;
@@ -138,7 +139,7 @@ final class ReplayedResult extends Handle {
         return failure == null ? values : values.concatWith(Mono.error(failure));
     }
 
-    /** Passes each matching segment to the reader, and then frees it. An error segment terminates the Flux. */
+    /** Passes each matching segment to the reader, and frees every segment. A matching error segment fails the Flux. */
     private <T> Flux<T> read(BiConsumer<BufferedSegment, SynchronousSink<T>> reader) {
         return segments().handle((buffered, sink) -> {
             try {
@@ -157,7 +158,8 @@ final class ReplayedResult extends Handle {
     }
 
     /**
-     * Implements {@code Result.flatMap}, and retains each segment's buffer until the function's publisher has ended.
+     * Implements {@code Result.flatMap}, and retains each segment's buffer until the function's publisher has ended. An
+     * error segment goes to the function instead of failing the Flux.
      */
     private Flux<Object> flatMap(Function<Result.Segment, Publisher<?>> function) {
         Function<BufferedSegment, Publisher<Object>> each = buffered -> Flux.using(

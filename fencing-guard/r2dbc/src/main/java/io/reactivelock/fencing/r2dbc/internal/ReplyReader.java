@@ -45,8 +45,8 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
     /**
      * Executes a statement, and emits its reply to the sink.
      *
-     * @param propagatesCancel false for a connection that stays in use, because drivers leak or misread the rest of a
-     *     cancelled reply
+     * @param propagatesCancel whether a cancellation of the sink reaches the driver; false for a connection that stays
+     *     in use, because drivers leak or misread the rest of a cancelled reply
      */
     void read(Statement statement, boolean propagatesCancel) {
         sink.onCancel(() -> {
@@ -85,7 +85,10 @@ final class ReplyReader extends BaseSubscriber<Boolean> {
         return segment instanceof Result.RowSegment;
     }
 
-    /** Copies a row. It decodes bytes as UTF-8, because a string in a binary character set arrives as bytes. */
+    /**
+     * Copies a row. It decodes bytes as UTF-8, because a string in a binary character set arrives as bytes. The result
+     * is always true, and exists only because {@code Result.map} needs a value.
+     */
     private boolean add(Row row, RowMetadata metadata) {
         int columns = metadata.getColumnMetadatas().size();
         List<@Nullable Object> values = new ArrayList<>(columns);

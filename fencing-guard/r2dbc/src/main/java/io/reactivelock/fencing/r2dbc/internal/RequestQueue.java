@@ -10,16 +10,20 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
 /**
- * A non-blocking FIFO mutex for the steps on one {@link FencedR2dbcConnection}. A step holds the queue from its start
- * until it releases it, and starts on a thread that adds a step or releases the queue. Steps that release it at once
- * run in a loop, so thousands of queued statements cannot overflow the stack. Thread-safe.
+ * A non-blocking FIFO mutex for the steps on one {@link FencedR2dbcConnection}, or the parts of one {@link SplitBatch}.
+ * A step holds the queue from its start until it releases it, and starts on a thread that adds a step or releases the
+ * queue. Steps that release it at once run in a loop, so thousands of queued statements cannot overflow the stack.
+ * Thread-safe.
  */
 final class RequestQueue {
     private final Queue<Consumer<Runnable>> waiting = new ArrayDeque<>(2);
     private boolean isHeld;
     private boolean isDraining;
 
-    /** Queues a step. It receives the action that releases the queue, which is idempotent. */
+    /**
+     * Queues a step, which may start during this call. It receives the idempotent action that releases the queue. It
+     * must not throw, or no later step would start.
+     */
     void acquire(Consumer<Runnable> step) {
         synchronized (this) {
             waiting.add(step);
@@ -39,7 +43,10 @@ final class RequestQueue {
         return !isHeld && waiting.isEmpty();
     }
 
-    /** Runs a short action and returns true if the queue is idle. All later steps see the action's effect. */
+    /**
+     * Runs a short action only if the queue is idle, and returns whether it ran. All later steps see the action's
+     * effect.
+     */
     synchronized boolean runIfIdle(Runnable action) {
         boolean isIdle = isIdle();
         if (isIdle) {

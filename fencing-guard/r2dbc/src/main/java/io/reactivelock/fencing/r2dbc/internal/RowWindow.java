@@ -10,8 +10,9 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Decides how many rows of an auto-commit query are buffered until its commit. Earlier rows stream to the reader.
- * {@link BufferedRequest} calls it serially for each row, and a timer detects a stalled reader.
+ * Decides how many rows of an auto-commit query are buffered until its commit. Earlier rows stream to the reader. Each
+ * {@link BufferedRequest} has one window, and calls it serially for each row, unless the SQL contains a write such as
+ * INSERT, whose rows are all buffered. A timer detects a stalled reader only if the rows are wide.
  *
  * <p>The buffer lets the query commit while its reader waits for another statement, which may need the query's
  * connection or its row locks. Wide rows would fill the memory, so they are buffered only if the reader stalls. R2DBC
@@ -22,12 +23,15 @@ final class RowWindow {
     /** The row limit. It exceeds the drivers' own buffers, so code that runs a statement for each row keeps working. */
     static final int MAX_ROWS = 512;
 
-    /** Rows are wide if up to {@link #MAX_ROWS} of them exceed this size. */
+    /** Rows are wide once a group of up to {@link #MAX_ROWS} of them exceeds this many bytes in total. */
     private static final long MAX_BYTES = 8 << 20;
 
     private static final Duration STALL_TIMEOUT = Duration.ofSeconds(1);
 
-    /** Only one row is buffered in {@code WIDE} mode, and up to {@link #MAX_ROWS} in the others. */
+    /**
+     * Only one row is buffered in {@code WIDE} mode, and up to {@link #MAX_ROWS} in the others. The mode only moves
+     * forward.
+     */
     private enum Mode {
         NARROW,
         WIDE,
@@ -56,8 +60,8 @@ final class RowWindow {
     }
 
     /**
-     * Returns the bytes received for the current group of {@code MAX_ROWS} rows, or 0 without access to the socket. It
-     * starts at the second row, so a single row needs no socket lookup.
+     * Counts a row, and returns the bytes received for the current group of {@code MAX_ROWS} rows, or 0 without access
+     * to the socket. It starts at the second row, so a single row needs no socket lookup.
      */
     private long measure() {
         long index = rows++;
@@ -72,7 +76,8 @@ final class RowWindow {
     }
 
     /**
-     * Completes when the next row may be fetched.
+     * Completes when the published rows are consumed, so that the next may be fetched. In {@code WIDE} mode, a stalled
+     * reader also ends the wait, and switches to {@code STALLED}. The other modes wait without a timeout.
      *
      * @param consumed one signal for each published row, which completes when the reader has consumed it
      */

@@ -50,7 +50,8 @@ final class SplitBatch {
     }
 
     /**
-     * Runs the batch at the head of the connection's queue. Results are buffered, so the parts need no demand.
+     * Runs the batch at the head of the connection's queue. Results are buffered regardless of demand, but on
+     * PostgreSQL each must be read before the next part starts.
      *
      * @param send sends one part through the given queue
      */
@@ -83,7 +84,10 @@ final class SplitBatch {
         return isFirst && !holdsQueue ? results.doOnComplete(this::releaseAfterRunningPart) : results;
     }
 
-    /** Emits {@link #STOP} if the driver would end the batch here, or completes empty when the next part may start. */
+    /**
+     * Emits {@link #STOP} if the driver would end the batch here, or completes empty when the next part may start. On
+     * PostgreSQL it waits until a successful result has been read, and an error of its reader also ends the batch.
+     */
     private Mono<Object> stopIfFailed() {
         BufferedResult last = latest;
         if (last == null || driver == DriverKind.MARIADB) {

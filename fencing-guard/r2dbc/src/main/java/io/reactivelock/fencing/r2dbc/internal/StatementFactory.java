@@ -13,7 +13,8 @@ import java.util.regex.Pattern;
 
 /**
  * Creates and binds the R2DBC statement for an {@link Sql} that {@link R2dbcSession} sends. It tunes the guard's own
- * SQL for the driver, and leaves a user's SQL unchanged. Thread-safe.
+ * SQL for the driver, and leaves the text of a user's SQL unchanged. Only a user's statement with parameters, or any
+ * statement with parameters on MySQL, keeps the default fetch size. Thread-safe.
  */
 final class StatementFactory {
     /**

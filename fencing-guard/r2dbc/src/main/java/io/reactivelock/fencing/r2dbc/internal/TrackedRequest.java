@@ -16,14 +16,18 @@ import reactor.util.context.Context;
 
 /**
  * Wraps a driver's publisher, and registers each subscription with a {@link RequestBarrier}, so that a commit or
- * rollback waits for it. {@link BarrierHandler} creates it. Values arrive on the driver's thread, while demand and
- * cancellation can come from any thread.
+ * rollback waits for it. A subscription that the barrier rejects fails, but a harmless late reader of a result runs
+ * untracked. {@link BarrierHandler} creates it. Values arrive on the driver's thread, while demand and cancellation can
+ * come from any thread.
  *
- * <p>A cancellation reaches the driver only after the first signal, which proves that the request has been sent.
- * Otherwise the statement could reach the server after the rollback.
+ * <p>A cancellation reaches the driver only after the first value, which proves that the request has been sent.
+ * Otherwise the statement could reach the server after the rollback. It never reaches a PostgreSQL statement with
+ * several bindings, which stops by itself.
  *
- * <p>The subscriber may itself be waiting for the commit, as when it commits after each row. To avoid that deadlock, an
- * application's request then reads ahead by {@link RowWindow#MAX_ROWS}, as a driver's own buffer would.
+ * <p>The subscriber may itself be waiting for the commit, as when it commits after each row. To avoid that deadlock, a
+ * request that {@linkplain BarrierHandler#mayReadAhead may read ahead} asks once for {@link RowWindow#MAX_ROWS} more
+ * values when the barrier closes, as a driver's own buffer would. The results of a PostgreSQL batch on a fenced
+ * connection read ahead from the start.
  */
 final class TrackedRequest extends Flux<Object> {
     private final Publisher<?> source;
@@ -213,7 +217,7 @@ final class TrackedRequest extends Flux<Object> {
             }
         }
 
-        /** Passes the cancellation on to the driver, unless the request has already ended. */
+        /** Lets the handler cancel and end the request, unless it has already ended. */
         private void stop() {
             if (hasEnded.compareAndSet(false, true)) {
                 handler.cancel(request, super::cancel);

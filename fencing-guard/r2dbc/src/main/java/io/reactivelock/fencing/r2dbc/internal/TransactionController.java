@@ -73,7 +73,7 @@ final class TransactionController {
          */
         SUSPECT,
 
-        /** Nothing more is sent, and the connection is discarded at its close. */
+        /** Statements, begins and commits fail, rollbacks do nothing, and the connection is discarded at its close. */
         BROKEN
     }
 
@@ -103,7 +103,10 @@ final class TransactionController {
         sessionState.inherit(begun == Begun.UNKNOWN);
     }
 
-    /** Returns the open transaction, or else the one that the next begin will use. */
+    /**
+     * Returns the open transaction, or else the one that the next begin will use. A broken connection keeps its last
+     * transaction. The guard's own transaction around an auto-commit statement is a separate one.
+     */
     ApplicationTransaction<Connection> current() {
         return current;
     }
@@ -134,7 +137,10 @@ final class TransactionController {
                 || PooledConnections.unwrap(delegate).isAutoCommit();
     }
 
-    /** Returns whether the application has a transaction. A rejected begin counts, although the driver has none. */
+    /**
+     * Returns whether the application has a transaction or is in manual-commit mode. A rejected begin counts, although
+     * the driver has no transaction.
+     */
     boolean isInTransaction() {
         return !isAutoCommit() || (hasBegun() && current.rollbackCause() != null);
     }
@@ -147,7 +153,7 @@ final class TransactionController {
         return isMySql && begun == Begun.FROM_AUTO_COMMIT;
     }
 
-    /** Advances the fences of those leases whose tokens this database does not have yet. */
+    /** Advances the fences that differ from the leases' tokens in this database. A stale token fails the call. */
     Mono<Void> advanceMissingTokens() {
         return prepare(UserStatement.JOINING)
                 .then(Mono.defer(() -> current.missingTokens(leases.tokens())))
@@ -189,7 +195,10 @@ final class TransactionController {
                 });
     }
 
-    /** Fails on a broken connection. Otherwise looks up the commit mode and the guard's schema, if they are unknown. */
+    /**
+     * Fails on a broken connection. Otherwise looks up the commit mode if it is unknown, and likewise the guard's
+     * schema, unless {@link #postponesSchemaLookup} applies.
+     */
     private Mono<Void> prepare(UserStatement next) {
         if (health == Health.BROKEN) {
             return brokenConnectionError();
@@ -235,7 +244,10 @@ final class TransactionController {
                 .then();
     }
 
-    /** Starts a statement that needs a step after it. In auto-commit, the statement gets a transaction of its own. */
+    /**
+     * Creates and records the execution of a statement that needs a step after it, without sending anything. In
+     * auto-commit, the statement gets a transaction of its own.
+     */
     FencedExecution startExecution(UserStatement statement, ContextView sender) {
         boolean isAutoCommit = !isInTransaction();
         ApplicationTransaction<Connection> transaction = isAutoCommit ? leases.on(delegate, sessionState) : current;
@@ -265,7 +277,10 @@ final class TransactionController {
         execution = null;
     }
 
-    /** Begins a transaction. A second begin inside it does not change its read-only mode. */
+    /**
+     * Begins a transaction. The read-only mode is recorded only for a begin in auto-commit. A rejection by the guard's
+     * check does not fail the begin, but the next statement or the commit.
+     */
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
         if (health == Health.BROKEN) {
             return brokenConnectionError();
@@ -284,7 +299,10 @@ final class TransactionController {
         });
     }
 
-    /** Runs the commit check and commits. Without a transaction, it only calls the driver. */
+    /**
+     * Waits for the running statements, runs the commit check and commits. A failed check rolls back. Without a
+     * transaction, it calls the driver's commit without a check.
+     */
     Mono<Void> commit() {
         if (health == Health.BROKEN) {
             return brokenConnectionError();
@@ -356,7 +374,10 @@ final class TransactionController {
         return ended == Begun.SWITCHED_TO_MANUAL ? monitored(delegate.setAutoCommit(false)) : Mono.empty();
     }
 
-    /** Changes the commit mode. Turning auto-commit on commits an open transaction, with the commit check. */
+    /**
+     * Changes the commit mode. Turning auto-commit on commits an open transaction, with the commit check, but does
+     * nothing in a MySQL transaction that {@linkplain #hasSuspendedAutoCommit began in auto-commit}.
+     */
     Mono<Void> setAutoCommit(boolean autoCommit) {
         return OptionalSteps.then(queryCommitMode(), () -> switchAutoCommit(autoCommit));
     }
@@ -385,7 +406,8 @@ final class TransactionController {
     }
 
     /**
-     * Waits for running statements, and rolls back. Uncommitted writes cause a warning, except after a cancellation.
+     * Waits for running statements, and rolls back an open transaction unless the connection is broken. Uncommitted
+     * writes cause a warning, except after a cancellation or in a rollback-only transaction.
      */
     Mono<Void> beforeClose(boolean isCancelled) {
         if (!needsRollback()) {

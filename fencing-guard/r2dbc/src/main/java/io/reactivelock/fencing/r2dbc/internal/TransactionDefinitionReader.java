@@ -21,7 +21,8 @@ final class TransactionDefinitionReader {
     }
 
     /**
-     * Returns whether a plain {@code BEGIN} suffices, along with the access mode and the isolation level.
+     * Returns the options of a begin: whether a plain {@code BEGIN} is known to suffice, the given access mode, and the
+     * definition's isolation level, or {@link Isolation#SESSION} if it has none.
      *
      * @param isReadOnly the mode of the open transaction, which a second begin does not change
      */

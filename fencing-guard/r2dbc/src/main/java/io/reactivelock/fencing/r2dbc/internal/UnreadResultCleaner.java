@@ -17,7 +17,10 @@ final class UnreadResultCleaner {
 
     private UnreadResultCleaner() {}
 
-    /** Discards a result once its owner has been garbage-collected. Returns the action that stops the tracking. */
+    /**
+     * Discards all tracked results whose owners have been garbage-collected, whatever their connection, and then tracks
+     * this one for a later call. Returns the action that stops tracking it without discarding it.
+     */
     static Runnable track(Object owner, BufferedResult result) {
         for (Reference<?> collected = COLLECTED.poll(); collected != null; collected = COLLECTED.poll()) {
             BufferedResult dropped = UNREAD.remove(collected);

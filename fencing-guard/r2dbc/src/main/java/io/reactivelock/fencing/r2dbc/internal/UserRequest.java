@@ -12,7 +12,7 @@ import org.reactivestreams.Publisher;
  * An application's request on a {@link FencedR2dbcConnection}: the driver's publisher, not yet subscribed, and what the
  * guard needs to know to fence it.
  *
- * @param owner the driver's statement, batch or connection that has returned the publisher
+ * @param owner the driver's object that has returned the publisher, such as a statement, batch or connection
  * @param statement the classification of the SQL
  * @param isBound whether the statement has parameters
  * @param returnsKeys whether the application has called {@code returnGeneratedValues}

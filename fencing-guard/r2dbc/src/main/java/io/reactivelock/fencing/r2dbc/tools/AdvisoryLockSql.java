@@ -12,7 +12,8 @@ import java.util.stream.Collectors;
 
 /**
  * Builds the SQL with which {@link TransactionLock} takes PostgreSQL's transaction-level advisory locks for several
- * names in one round trip. All functions are schema-qualified, so {@code search_path} cannot redirect them. Immutable.
+ * names in one round trip. The SQL fails on a standby, and at isolation levels above READ COMMITTED. All functions are
+ * schema-qualified, so {@code search_path} cannot redirect them. Immutable.
  *
  * @param description describes the names in error messages
  * @param keys the distinct lock keys, sorted so that all callers lock in the same order
@@ -83,7 +84,9 @@ record AdvisoryLockSql(String description, List<Long> keys) {
         }
     }
 
-    /** Returns SQL that waits up to {@code millis} for each lock, and selects {@code true}. */
+    /**
+     * Returns SQL that waits up to {@code millis} for each lock, and selects {@code true}. A timeout is an SQL error.
+     */
     String waiting(long millis) {
         return sql(WAIT.formatted(millis));
     }

@@ -7,7 +7,9 @@ import reactor.util.retry.Retry;
 
 /**
  * The policy with which {@link VersionedWrite} retries conflicts: a random delay up to a bound that doubles. Reactor's
- * own backoff has a minimum delay, which keeps colliding writers in step. Retries start on the parallel scheduler.
+ * own backoff has a minimum delay, which keeps colliding writers in step. Retries start on the parallel scheduler. A
+ * conflict in which the row's version is unchanged is not retried. That conflict, the last attempt's conflict and all
+ * other errors pass through unwrapped.
  *
  * @param attempts the maximum number of attempts, including the first
  * @param shortest the bound of the first delay

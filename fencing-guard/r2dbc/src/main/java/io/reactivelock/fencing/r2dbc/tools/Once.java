@@ -22,9 +22,10 @@ import reactor.core.publisher.Mono;
  * io.reactivelock.fencing.r2dbc.R2dbcFencingGuard#createSchema} creates. The guard's {@code writeOnce} shares these
  * ids, with its resource as the consumer.
  *
- * <p>Each subscription is a separate call. Failures signal {@link FencingGuardException}. If the wait for the first
- * attempt exceeds {@link #maxWait}, the exception is transient and {@link FencingGuardException#isStillRunning()} is
- * true. Retry after an unknown outcome. Results arrive on the driver's threads. Immutable and thread-safe.
+ * <p>Each subscription is a separate call. Errors of the work pass through, and other database failures signal
+ * {@link FencingGuardException}. If the wait for the first attempt exceeds {@link #maxWait}, the exception is transient
+ * and {@link FencingGuardException#isStillRunning()} is true. Retry after an unknown outcome. Results arrive on the
+ * driver's threads. Immutable and thread-safe.
  */
 @CheckReturnValue
 public final class Once {
@@ -70,9 +71,10 @@ public final class Once {
     }
 
     /**
-     * Sets the length of the longest result that {@code remember} stores. The default is {@link
-     * PostgresFence#MAX_RESULT}. A longer result fails the call, and so does a result that its column cannot hold. On
-     * MySQL, the column holds 65,535 bytes of UTF-8 unless you change its type to MEDIUMTEXT.
+     * Sets the length of the longest result that {@code remember} stores. The default is
+     * {@link PostgresFence#MAX_RESULT}. A longer result signals {@link IllegalArgumentException}, and a result that its
+     * column cannot hold fails the call too. On MySQL, the column holds 65,535 bytes of UTF-8 unless you change its
+     * type to MEDIUMTEXT.
      *
      * @param value from 1 to 8,000,000 characters
      * @return a changed copy
@@ -119,7 +121,8 @@ public final class Once {
     }
 
     /**
-     * Runs the work like {@link #run(String, Function)}, stores its value, and emits that value again for each retry.
+     * Runs the work like {@link #run(String, Function)}, stores its value, and emits that value again for each retry. A
+     * retry completes empty if no value was stored, as after empty work or {@code run}.
      *
      * @param operation the operation id
      * @param work runs statements on the connection, and emits up to {@link #maxResult} characters
@@ -144,7 +147,8 @@ public final class Once {
 
     /**
      * Deletes the old operation ids of all consumers, 1,000 per transaction. Call it periodically, with an age that no
-     * retry can reach. Concurrent calls share the work. A cancel takes effect between two transactions.
+     * retry can reach, because an operation runs again once its id is deleted. Concurrent calls share the work. A
+     * cancel takes effect between two transactions.
      *
      * @param age at least 1 second
      * @return the number of deleted ids

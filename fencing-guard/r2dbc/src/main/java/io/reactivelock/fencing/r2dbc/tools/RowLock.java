@@ -18,14 +18,15 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * A lock on existing rows for the length of a transaction: {@code SELECT ... FOR UPDATE} with a bounded wait and a
- * cancel that reaches the server. With {@code SKIP LOCKED}, it claims the next jobs of a table.
+ * A lock on existing rows for the length of a transaction: {@code SELECT ... FOR UPDATE} with a bounded wait and, in
+ * {@link #withRows}, a cancel that reaches the server. With {@code SKIP LOCKED}, it claims the next jobs of a table.
  *
  * <p>Each subscription is a separate call. The server ends the wait after {@link FencingGuardOptions#lockTimeout()}.
  * This overrides the session's timeout, which is restored afterwards. MySQL and MariaDB round it up to whole seconds. A
  * timeout, a deadlock and a locked row under {@code NOWAIT} signal a transient
- * {@link io.reactivelock.fencing.FencingGuardException}. Other errors of the SELECT pass through unchanged. Results
- * arrive on the driver's threads. Thread-safe.
+ * {@link io.reactivelock.fencing.FencingGuardException}. Other failures of the connection or the transaction, such as a
+ * read-only server, are translated to that exception too. The remaining errors of the SELECT, such as a syntax error,
+ * pass through unchanged. Results arrive on the driver's threads. Thread-safe.
  */
 @CheckReturnValue
 public final class RowLock {

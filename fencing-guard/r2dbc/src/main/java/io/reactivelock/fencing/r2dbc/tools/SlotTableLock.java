@@ -21,7 +21,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * Implements one call of {@link TransactionLock} on MySQL and MariaDB. It hashes each name to a slot, which is a row of
- * the prefilled table {@code fencing_guard_slot}, and locks these rows. Immutable.
+ * the prefilled table {@code fencing_guard_slot}, and locks these rows. Names that share a slot block each other.
+ * Immutable.
  *
  * <p>{@code GET_LOCK} belongs to the session, so it would outlive a caller's transaction. A row for each name would
  * need inserts, whose gap locks block other names and deadlock the waiters. Existing rows have neither problem.
@@ -114,7 +115,11 @@ final class SlotTableLock {
                 .flatMap(counters -> requireCurrentSnapshot(session, counters).then(increment(session)));
     }
 
-    /** Locks the slots without waiting. A row that is not returned is locked by another session, or missing. */
+    /**
+     * Locks the slots without waiting. A row that is not returned is locked by another session, or missing. The call
+     * then emits false, or fails if the table's extra row is missing. The rows that were free stay locked until the
+     * transaction ends.
+     */
     private Mono<Boolean> tryLock(MonitoredSession<?> session, Mode mode) {
         return read(session, " FOR UPDATE SKIP LOCKED").flatMap(counters -> {
             if (counters.size() < slots.size()) {
@@ -146,7 +151,7 @@ final class SlotTableLock {
                 .collectList();
     }
 
-    /** Increments the counters, which also locks their rows. */
+    /** Increments the counters, which also locks their rows. Emits true, or fails if a row is missing. */
     private Mono<Boolean> increment(MonitoredSession<?> session) {
         return chunks().concatMap(
                         chunk -> session.send(INCREMENT.formatted(chunk)).map(Reply::count))

@@ -11,8 +11,8 @@ import java.util.function.BiFunction;
 import reactor.core.publisher.Mono;
 
 /**
- * The database-specific parts of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. Methods validate
- * their arguments when called, and send SQL on subscription. Implementations are thread-safe.
+ * The database-specific parts of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. Lock names are
+ * validated at once, and SQL is sent on subscription. Implementations are thread-safe.
  */
 interface ToolDialect {
     static ToolDialect of(ConnectionFactory pool, FencingGuardOptions options) {
@@ -25,7 +25,10 @@ interface ToolDialect {
     /** Returns whether the SQL contains the keywords of a locking clause, even in a comment or string literal. */
     boolean isLocking(String sql);
 
-    /** Runs the user's SELECT under the lock timeout, and restores the previous timeout. */
+    /**
+     * Runs the user's SELECT under the lock timeout, and restores the previous timeout. The connection must have an
+     * open transaction.
+     */
     <T> Mono<T> lockRows(Connection connection, String description, Mono<T> select);
 
     /** Returns the lock for some names, without acquiring it. */
@@ -44,7 +47,8 @@ interface ToolDialect {
      *
      * @param description describes the names in error messages
      * @param keys the distinct numbers that the database locks
-     * @param acquire locks the names in the connection's transaction, and emits whether all are locked
+     * @param acquire locks the names in the connection's transaction, and emits whether all are locked. A mode that
+     *     waits never emits false, but fails at the lock timeout
      */
     record NameLock(String description, List<Long> keys, BiFunction<Connection, Mode, Mono<Boolean>> acquire) {}
 

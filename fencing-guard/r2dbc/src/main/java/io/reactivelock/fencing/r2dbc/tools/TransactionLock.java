@@ -24,10 +24,11 @@ import reactor.core.publisher.Mono;
  * {@link #createSchema} creates. Names with the same number block each other, which never weakens exclusion. Several
  * names are locked in a fixed order.
  *
- * <p>Each subscription is a separate call. The server ends the wait after {@link FencingGuardOptions#lockTimeout()}.
- * This overrides the session's timeout, which is restored afterwards. MySQL and MariaDB round it up to whole seconds.
- * Failures signal {@link io.reactivelock.fencing.FencingGuardException}, which is transient after a timeout or a
- * deadlock. A standby rejects the lock. Results arrive on the driver's threads. Thread-safe.
+ * <p>Each subscription is a separate call. The server ends the wait for each name after
+ * {@link FencingGuardOptions#lockTimeout()}. This overrides the session's timeout, which is restored afterwards. MySQL
+ * and MariaDB round it up to whole seconds. Errors of the work pass through. Other database failures signal
+ * {@link io.reactivelock.fencing.FencingGuardException}, which is transient after a timeout or a deadlock. A standby
+ * rejects the lock. Results arrive on the driver's threads. Thread-safe.
  */
 @CheckReturnValue
 public final class TransactionLock {
@@ -88,7 +89,8 @@ public final class TransactionLock {
      *
      * <p>Emits the work's first value after the commit, or completes empty if the work was empty. An error of the work
      * rolls back and passes through. A cancel stops the wait or the running statement on the server, and rolls back. It
-     * cannot stop a commit. A nested call for the same name fails at once, because it would wait for itself.
+     * cannot stop a commit. A nested call on the same pool for the same name, or for one with the same number, fails at
+     * once, because it would wait for itself.
      *
      * @param names the lock names, at least one
      * @param work runs statements on the connection, which ends with the work
@@ -102,7 +104,7 @@ public final class TransactionLock {
 
     /**
      * Runs the work like {@link #withLock(Collection, Function)} if all names are free. Otherwise it completes empty
-     * without calling the work.
+     * without calling the work. A nested call for a name of the enclosing call fails instead.
      *
      * @param names the lock names, at least one
      * @param work runs statements on the connection
@@ -121,9 +123,9 @@ public final class TransactionLock {
      * accepts every level, and fails with a transient error if the snapshot is too old. At REPEATABLE READ, lock before
      * the first read.
      *
-     * <p>A cancel does not stop the wait, which ends at the latest after the lock timeout. A cancel request
-     * names a session, not a statement, and could hit the caller's next statement. If the guard or a tool of this
-     * package began the transaction, cancelling that outer call does stop the wait.
+     * <p>A cancel does not stop the wait, which can last up to the lock timeout for each name. A cancel request names a
+     * session, not a statement, and could hit the caller's next statement. If the guard or a tool of this package began
+     * the transaction, cancelling that outer call does stop the wait.
      *
      * @param connection a connection with an open transaction
      * @param names the lock names, at least one
