@@ -13,7 +13,8 @@ import reactor.util.context.ContextView;
 /**
  * Remembers which tokens this process has fenced and advanced in one database. {@link SqlGuard} and the JDBC wrapper
  * record these facts, and fenced connections read them to decide what to check. The facts are attached to the token
- * through {@link KnownTokens}, because work under one lease can write through any pool. Thread-safe. (E2, E23)
+ * through {@link KnownTokens}, because work under one lease can write through any pool. There is one registry for each
+ * {@link FencedLeases}, and a fact lasts until its token is garbage-collected. Thread-safe. (E2, E23)
  *
  * <pre>
  * a token's record says       so that                                            without that fact
@@ -31,7 +32,7 @@ public final class AdvanceRegistry<G> {
     /** The pools whose fence a lock backend can advance together with the grant of a lease. */
     private static final Set<Object> POOLS = Collections.newSetFromMap(new WeakHashMap<>());
 
-    /** The fact that the grant has advanced the fence of one of the pools. */
+    /** The fact that the token's lease reports an advance in one of the pools. */
     private static final Object WITH_GRANT = new Object();
 
     /** The fact that a guard has fenced the token. It keeps the guard reachable, which the application may drop. */
@@ -100,7 +101,10 @@ public final class AdvanceRegistry<G> {
         }
     }
 
-    /** Records whether the grant of a lease has advanced the fence of a pool. */
+    /**
+     * Records for {@link #hasAdvancedAnywhere} that a token has advanced, if its lease reports that for a registered
+     * pool. That advance may have come with the grant or from a guard.
+     */
     public static void noteGrant(Lease lease) {
         synchronized (POOLS) {
             for (Object pool : POOLS) {
@@ -111,7 +115,10 @@ public final class AdvanceRegistry<G> {
         }
     }
 
-    /** Returns whether a token has advanced through any pool, which may lead to the same database as another one. */
+    /**
+     * Returns whether an advance of the token is recorded for any pool, which may lead to the same database as another
+     * one. False does not rule out an unrecorded advance.
+     */
     public static boolean hasAdvancedAnywhere(FencingToken token) {
         for (Object fact : KnownTokens.factsOf(token)) {
             if (fact instanceof FenceTable || fact.equals(WITH_GRANT)) {

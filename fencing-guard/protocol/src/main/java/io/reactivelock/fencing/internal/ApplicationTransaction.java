@@ -29,9 +29,9 @@ import reactor.util.context.ContextView;
  * that transaction's state. The JDBC and R2DBC connection wrappers call it around each request, one step at a time. The
  * steps continue on the driver's threads, so the state is volatile. (E23)
  *
- * <p>The transaction runs the entry check before its first statement, and the commit check before each commit.
- * {@link TransactionFence} has the SQL of both. The guard sends statements only as part of an application's call, and
- * sets no idle timeout: the next holder's advance terminates a session whose transaction stays open.
+ * <p>The transaction runs the entry check before the first statement that needs it, and the commit check before each
+ * commit. {@link TransactionFence} has the SQL of both. The guard sends statements only as part of an application's
+ * call, and sets no idle timeout: the next holder's advance terminates a session whose transaction stays open.
  *
  * <pre>{@code
  * the application          the wrapper calls                             a failure
@@ -65,7 +65,7 @@ public final class ApplicationTransaction<C> {
         ACTIVE,
         /** A rollback would discard the application's writes. */
         MAY_HAVE_WRITTEN,
-        /** A check or the connection has failed. Everything except a rollback fails with the same cause. */
+        /** An error, such as a failed check, forbids the commit. Later statements except ROLLBACK fail with it. */
         ROLLBACK_ONLY,
         /** The wrapper has finished with this transaction, whatever its outcome. */
         ENDED
@@ -98,7 +98,7 @@ public final class ApplicationTransaction<C> {
         this.fence = chain.guard().fences.transactionFence(monitored, description, chain.tokens(), sessionState);
     }
 
-    /** Returns the next transaction on the same connection, which must be usable. */
+    /** Creates the next transaction on the same connection, which must be usable. It does not end this one. */
     public ApplicationTransaction<C> next() {
         return new ApplicationTransaction<>(chain, sessionState, description, monitored);
     }
@@ -183,7 +183,7 @@ public final class ApplicationTransaction<C> {
                 .onErrorMap(e -> runner.dialect().translateGuardError(description, Stage.OPEN, e)));
     }
 
-    /** Returns this session's guard schema if the pool leads to several, and otherwise an empty string. */
+    /** Returns this session's guard schema if the pool is known to lead to several, and otherwise an empty string. */
     public String schemaKey() {
         return runner.fenced.schemas.isAmbiguous() ? String.valueOf(sessionState.schema()) : "";
     }
@@ -198,7 +198,10 @@ public final class ApplicationTransaction<C> {
         return advanceStep(due, fence.open(due));
     }
 
-    /** Begins the transaction. A rejection is deferred to the first statement, where frameworks do not wrap it. */
+    /**
+     * Begins the transaction. Any {@link FencingException} only marks it rollback-only, and is signalled by the first
+     * statement or the commit. At a statement, frameworks do not wrap it.
+     */
     public Mono<Void> begin(Mono<Void> driverCall, BeginOptions options) {
         if (options.setsIsolation()) {
             sessionState.choseLevel(options.isolation() == Isolation.REPEATABLE_READ);
@@ -209,7 +212,10 @@ public final class ApplicationTransaction<C> {
                 .doOnSuccess(begun -> lastUse = now());
     }
 
-    /** Warns if closing the connection discards writes, unless the application has seen an error or has cancelled. */
+    /**
+     * Warns if closing the connection may discard writes, unless the transaction is rollback-only, the connection is
+     * unusable, or the work was cancelled.
+     */
     public void warnOfOpenWrites() {
         if (state == State.MAY_HAVE_WRITTEN && !isUnusable() && !chain.isCancelled()) {
             warnOfRollbackAtClose(description);
@@ -251,7 +257,8 @@ public final class ApplicationTransaction<C> {
 
     /**
      * Registers a statement with the nested lock calls that it belongs to, as {@code TransactionTurns} describes. Fails
-     * if such a call has ended, or if the transaction's snapshot is too old. The caller must subscribe at once.
+     * if the statement may write and such a call may no longer do so, or if the transaction's snapshot is too old. The
+     * caller must subscribe at once.
      *
      * @param sender the Context with the leases of the code that sends the statement
      * @param owner the calling thread on JDBC, or null if the nested calls in the borrower's Context own the connection
@@ -426,7 +433,10 @@ public final class ApplicationTransaction<C> {
         return guardStep(Mono.defer(() -> OptionalSteps.then(runner.dialect().learnVersion(monitored), fence::check)));
     }
 
-    /** Waits for the running requests, runs the commit check and commits. A failure rolls back. */
+    /**
+     * Rejects further requests, waits for the running ones, runs the commit check and commits. A failure triggers a
+     * rollback, but after a lost reply the commit may have succeeded.
+     */
     public Mono<Void> commit(Mono<Void> driverCommit, Mono<Void> driverRollback) {
         Mono<Void> commit = Mono.defer(() -> {
             Mono<Void> healthy = OptionalSteps.then(barrier.closeNow(), this::failNowIfRollbackOnly);
@@ -456,7 +466,8 @@ public final class ApplicationTransaction<C> {
 
     /**
      * Fails before the commit if the session is gone, for example because the next holder has terminated it. The caller
-     * then knows that nothing was committed, whereas a COMMIT could only report an unknown outcome. (E9)
+     * then knows that nothing was committed, whereas a COMMIT could only report an unknown outcome. A transaction
+     * without an entry check skips this test. (E9)
      */
     private Mono<Void> requireSession() {
         if (!fence.hasEntered()) {
@@ -475,7 +486,9 @@ public final class ApplicationTransaction<C> {
 
     /**
      * Emits the error to report for a failed statement. In a rollback-only transaction that is the original cause,
-     * because later errors only describe its effects. A statement that may have committed is never reported as stale.
+     * because later errors only describe its effects. If the session is gone, this marks the connection unusable, and
+     * may read the fences over a second one to report a stale token. It skips that search for a statement that may have
+     * committed.
      */
     public Mono<Throwable> explain(UserStatement statement, Throwable error) {
         Throwable reason = rollbackCause;
@@ -497,7 +510,10 @@ public final class ApplicationTransaction<C> {
         return analyzer;
     }
 
-    /** Translates a connection failure during a commit into the guard's error, which shows an unknown outcome. */
+    /**
+     * Translates a commit's error into the guard's if it makes the connection unusable, and returns any other error
+     * unchanged. A lost reply becomes an unknown outcome.
+     */
     public Throwable translateCommitError(Throwable error) {
         Dialect dialect = runner.dialect();
         return !(error instanceof FencingException) && dialect.endsConnection(error)
@@ -526,7 +542,10 @@ public final class ApplicationTransaction<C> {
         return chain.hasEnded() ? stale.withAdvice("the lease has ended; " + BOOKKEEPING) : stale;
     }
 
-    /** Runs the guard's statements in the Context that has the leases, and reports each error once to the observer. */
+    /**
+     * Runs the guard's statements in the Context that has the leases, and reports the guard's errors to the observer,
+     * except the {@link #rollbackCause} and the rejection of cancelled work.
+     */
     <T> Mono<T> guardStep(Mono<T> step) {
         Mono<T> reported = step.onErrorResume(error -> {
             Mono<T> failed = Mono.error(error);

@@ -45,13 +45,16 @@ record CallTurns(List<TurnState> turns, @Nullable String operation) {
         return all.isEmpty() ? null : new CallTurns(all, marked == null ? null : marked.operation);
     }
 
-    /** Delays later turns until the use of a connection has ended. That use is never cancelled. */
+    /**
+     * Delays later turns until the use of a connection has ended. That use is never cancelled. It fails without
+     * starting if a turn may no longer write, and an unknown outcome fails later turns.
+     */
     <T> Mono<T> around(Mono<T> use) {
         TurnWork work = new TurnWork(operation);
         return work.around(turns, use.doOnSuccess(committed -> work.noteCommit()));
     }
 
-    /** Fails a transaction before its commit, if a turn was lost during the work. */
+    /** Fails a transaction before its commit, if one of the turns may no longer write when the work ends. */
     <T> Mono<T> requireCurrentAfter(Mono<T> work) {
         return work.doOnSuccess(done -> turns.forEach(TurnWork::requireCurrent));
     }

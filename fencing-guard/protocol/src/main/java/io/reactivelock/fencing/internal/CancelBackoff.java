@@ -15,7 +15,10 @@ public final class CancelBackoff {
 
     private CancelBackoff() {}
 
-    /** Emits endlessly on the parallel scheduler. Each delay begins when the subscriber requests the next value. */
+    /**
+     * Emits endlessly on the parallel scheduler. Each delay begins when the subscriber requests the next value. The
+     * delay doubles after every three values, up to 64 times the first. Each value is zero.
+     */
     public static Flux<Long> after(Duration firstDelay) {
         return Flux.range(0, Integer.MAX_VALUE)
                 .concatMap(

@@ -34,7 +34,8 @@ public interface Dialect {
     <T> Mono<T> inAutoCommit(MonitoredSession<?> monitored, String description, Supplier<Mono<T>> call);
 
     /**
-     * Asks the server to stop the running statement of a borrowed connection. (T4, G12)
+     * Asks the server to stop the running statement of a borrowed connection. It may send nothing, as during a commit.
+     * On MySQL it always makes the connection unusable. (T4, G12)
      *
      * @param isLast whether the connection closes next
      */
@@ -43,12 +44,13 @@ public interface Dialect {
     /** Returns the query with which dead-connection detection finds out whether a session is active. */
     SessionInspector inspector();
 
-    /** Returns whether a statement found a transaction that the guard did not begin. */
+    /** Returns whether an error reports a transaction that the guard did not begin. PostgreSQL has no such error. */
     boolean isForeignTransaction(Throwable error);
 
     /**
-     * Runs statements unless the server reports an open transaction, which must never commit. It serves drivers that do
-     * not track the transaction status.
+     * Runs statements, and fails if the server reports an open transaction, which must never commit. PostgreSQL sends
+     * them even then, and closing the connection rolls them back. It serves drivers that do not track the transaction
+     * status.
      */
     <T> Mono<T> unlessInTransaction(MonitoredSession<?> monitored, String description, Mono<T> statements);
 
@@ -108,10 +110,16 @@ public interface Dialect {
     /** Sees each reply to the guard's statements, in order to report the sessions that they have terminated. */
     default void onReply(Reply reply) {}
 
-    /** Rolls back, and restores the settings of the session. */
+    /**
+     * Rolls back, and restores the session's settings. After a cancellation, MySQL discards the connection instead of
+     * restoring it.
+     */
     Mono<Void> rollBack(MonitoredSession<?> monitored);
 
-    /** Signals the error of a call, after deciding whether its connection still leads to the primary. (E18) */
+    /**
+     * Signals the error of a call, and marks its connection unusable if it no longer leads to the primary. The guard's
+     * read-only error is then transient. (E18)
+     */
     <T> Mono<T> failed(MonitoredSession<?> monitored, Throwable error);
 
     /** Creates the fence statements. The first call in a JVM blocks while it reads SQL from the class path. */

@@ -26,8 +26,8 @@ final class FailureAnalyzer {
     }
 
     /**
-     * Emits a {@link StaleTokenException} and marks the transaction rollback-only, if the session is gone and a later
-     * holder has advanced. Otherwise emits the given error.
+     * Emits a {@link StaleTokenException} and marks the transaction rollback-only, if the session is gone after its
+     * entry check, and a second connection finds that a later holder has advanced. Otherwise emits the given error.
      */
     Mono<Throwable> staleIfTerminated(Throwable error) {
         return hasLostSession(error)
@@ -50,7 +50,10 @@ final class FailureAnalyzer {
         });
     }
 
-    /** Signals the error for a session that was found closed before COMMIT was sent. */
+    /**
+     * Marks a session unusable that was found closed before COMMIT was sent. Signals a stale token if a later holder is
+     * found, and otherwise a transient error.
+     */
     Mono<Void> failClosedSession() {
         monitored.markUnusable();
         Mono<Void> closed = Mono.error(() -> FenceErrors.closedBeforeCommit(transaction.description));
@@ -84,7 +87,8 @@ final class FailureAnalyzer {
 
     /**
      * Reads the fences over a second connection, and emits the rejection if a token is stale. The result only improves
-     * an error, so a failure or the {@code lockTimeout} lets the search complete empty.
+     * an error, so a failure or the {@code lockTimeout} lets the search complete empty. It is skipped if
+     * dead-connection detection has given up on the first connection.
      */
     private Mono<StaleTokenException> findLaterHolder() {
         if (monitored.pendingCalls.isGivenUp()) {

@@ -22,7 +22,10 @@ import reactor.core.publisher.Mono;
  */
 record FenceReader(MonitoredSession<?> session, Function<String, FenceCall> highestToken) {
 
-    /** Fails unless the fence of each resource has the value and the holder of the given token. */
+    /**
+     * Fails unless the fence of each resource has the value and the holder of the given token. A missing or lower fence
+     * is a permanent error, and any other difference is a stale token.
+     */
     Mono<Void> requireCurrent(SortedMap<String, FencingToken> tokens) {
         return Flux.fromIterable(tokens.entrySet())
                 .concatMap(entry -> session.row(highestToken.apply(entry.getKey()))

@@ -23,8 +23,8 @@ import reactor.util.context.ContextView;
 
 /**
  * Selects the leases in a Reactor Context whose tokens a guard has fenced in one database, according to the
- * {@link AdvanceRegistry}. Fenced pools and {@link GuardTransaction} ask it which leases a transaction must check.
- * Thread-safe. (E23)
+ * {@link AdvanceRegistry}. Fenced pools and {@link GuardTransaction} ask it which leases a transaction must check. An
+ * exempt Context counts as having no leases. Thread-safe. (E23)
  *
  * @param <C> the driver's type of a connection
  */
@@ -34,7 +34,10 @@ public final class FencedLeases<C> {
     final SchemaLocator schemas = new SchemaLocator();
     private volatile boolean isUsed;
 
-    /** Starts to record advances. Until something checks these leases, an advance need not pay for a record. */
+    /**
+     * Starts to record which tokens are fenced, and makes the whole process track the tokens of new leases. Until
+     * something checks these leases, an advance need not pay for a record.
+     */
     public void use() {
         KnownTokens.noteGrants();
         isUsed = true;
@@ -48,7 +51,7 @@ public final class FencedLeases<C> {
         return advances;
     }
 
-    /** Records that a guard has fenced a token, unless nothing checks these leases. */
+    /** Records that a guard has fenced a token, if {@link #use} was called and the resource is the token's lock. */
     void add(SqlGuard<C> guard, String resource, FencingToken token) {
         // A connection derives its resources from the lock names of its leases, so no other resource is recorded.
         if (isUsed && resource.equals(token.lock())) {
@@ -70,7 +73,10 @@ public final class FencedLeases<C> {
         return tokens;
     }
 
-    /** Returns whether the sessions of the pool use different fences, so that a token can be in only some of them. */
+    /**
+     * Returns whether the pool's sessions have been found to use different fences, so that a token can be in only some
+     * of them.
+     */
     public boolean hasSeveralSchemas() {
         return schemas.isAmbiguous();
     }
@@ -106,7 +112,7 @@ public final class FencedLeases<C> {
     }
 
     /**
-     * The fenced leases, one for each enclosing lock, that the borrower of a connection holds.
+     * The fenced leases in the Context of a connection's borrower, one for each lock name. They may have ended since.
      *
      * @param guard the guard that has fenced the first of the tokens
      * @param tokens the tokens in the order of their resources, in which all callers lock the fences (E15)
@@ -122,7 +128,7 @@ public final class FencedLeases<C> {
             return guard.runner.detector().limit(borrow);
         }
 
-        /** Returns whether one of the leases was released or lost. */
+        /** Returns whether one of the leases has no time left, as after its release, loss or expiry. */
         public boolean hasEnded() {
             return context.stream()
                     .anyMatch(entry -> entry.getValue() instanceof Lease lease

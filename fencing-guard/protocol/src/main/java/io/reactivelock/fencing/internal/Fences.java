@@ -36,24 +36,27 @@ public interface Fences {
     Call<Void> advance(String resource, FencingToken token);
 
     /**
-     * Advances several fences.
+     * Advances several fences. They can commit separately, so a failure may leave some of them advanced.
      *
-     * @param progress returns a listener for each committed advance of one attempt
+     * @param progress returns a listener for each subscription, which is told of each committed advance
      */
     Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress);
 
     Mono<Void> advance(RowFence rows, String key, FencingToken token);
 
     /**
-     * After a lock timeout, starts to terminate an earlier holder's session that is stuck in the middle of a request or
-     * a reply. Only a database whose own timeouts miss that state needs this.
+     * If the error is a lock or statement timeout, starts to terminate an earlier holder's session that is stuck in the
+     * middle of a request or a reply. Only a database whose own timeouts miss that state needs this.
      */
     default void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {}
 
-    /** Makes a resource reject all tokens up to a value. */
+    /**
+     * Makes a resource's fence reject all tokens up to a value. Emits true, or false if the resource has no fence, in
+     * which case none is created.
+     */
     Call<Boolean> fenceOff(String resource, long upTo);
 
-    /** Emits the token and its holder as {@code token@holder}, or an empty string. */
+    /** Emits the token and its holder as {@code token@holder}, or an empty string if the resource has no fence. */
     Mono<String> highestToken(String resource);
 
     /** Checks a token inside a caller's transaction. */
@@ -61,7 +64,10 @@ public interface Fences {
 
     Mono<Void> check(MonitoredSession<?> session, Map<String, FencingToken> tokens);
 
-    /** Returns the plan of a guarded transaction, which records the operation id unless it is null. */
+    /**
+     * Returns the plan of a guarded transaction, which records the operation id unless it is null. The plan skips the
+     * work if that id is already stored.
+     */
     GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation);
 
     /**
@@ -71,7 +77,10 @@ public interface Fences {
     GuardTransaction.Plan entering(
             GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others);
 
-    /** Returns the plan of a guarded transaction that also advances the fence. */
+    /**
+     * Returns the plan of a guarded transaction that also advances the fence. The advance may commit separately before
+     * the work, and then survives its rollback.
+     */
     GuardTransaction.Plan advancingWrite(String resource, FencingToken token);
 
     /** Returns the statements for the transactions of an application under some leases. */

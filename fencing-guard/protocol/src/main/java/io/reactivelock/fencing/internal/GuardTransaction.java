@@ -59,7 +59,7 @@ public final class GuardTransaction<C> {
             Function<GuardTransaction<?>, Mono<Boolean>> open,
             Function<GuardTransaction<?>, Mono<?>> commit) {
 
-        /** Adds a step between the begin and the work. */
+        /** Adds a step between the begin and the work. The step also runs if the work is skipped. */
         public Plan afterOpen(Function<GuardTransaction<?>, Mono<Void>> step) {
             return new Plan(
                     description,
@@ -144,7 +144,7 @@ public final class GuardTransaction<C> {
         rejectsTransactionControl = true;
     }
 
-    /** Records whether each lock wait of this transaction lasts exactly the guard's lock timeout. */
+    /** Records whether the limit for each lock wait of this transaction is known to equal the guard's lock timeout. */
     public void hasLockTimeout(boolean value) {
         hasLockTimeout = value;
     }
@@ -191,7 +191,10 @@ public final class GuardTransaction<C> {
         });
     }
 
-    /** Begins, runs the body unless the plan skips it, and commits. Any error rolls back. */
+    /**
+     * Begins, runs the body unless the plan skips it, and commits. Any error rolls back, or leaves that to the closing
+     * of an unusable connection. A commit whose reply was lost may still have succeeded.
+     */
     <T> Mono<T> run(Function<GuardTransaction<C>, Mono<T>> body) {
         monitored.cancellation().subscribe(null, cancelled -> canceller.start());
         return Mono.defer(() -> plan.open().apply(this))

@@ -19,12 +19,13 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * Derives a guarded transaction's idle timeout from its lease, and keeps a healthy holder from reaching it. The
- * dialects create one for a check or a write, and its statements start on the parallel scheduler. (E13)
+ * Derives a guarded transaction's idle timeout from its lease, and delays that timeout for a healthy holder. The
+ * dialects create one for a check or a write. Only PostgreSQL sends its statements, which start on the parallel
+ * scheduler. (E13)
  *
  * <p>A paused holder keeps the fence's row locked, so the server must terminate its idle session. A healthy holder that
  * waits for another service is just as idle. It therefore sends a small statement from time to time, but only while its
- * lease is valid.
+ * lease is valid, and for at most the {@code idleInTransactionTimeout}.
  *
  * @param silence the idle timeout and the keep-alive schedule, or null if the guard knows no lease
  * @param remaining the time that the lease has left
@@ -40,7 +41,10 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
         return new ReplyTimeouts(Duration.ofMillis(250));
     }
 
-    /** Returns the keep-alive for the lease that expires first among those of the tokens. */
+    /**
+     * Returns the keep-alive for the lease that expires first among those of the tokens. If none of their leases is
+     * known, the result sends nothing and keeps the configured idle timeout.
+     */
     public static KeepAlive of(
             LeaseLookup leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
         Supplier<Duration> first = null;
@@ -58,14 +62,19 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
         return silence == null ? check : silence.in(check);
     }
 
-    /** Returns how long the holder may block its successor: until the end of its lease, or the idle timeout. */
+    /**
+     * Returns how long an idle holder may block its successor. That is the lease time that remained at {@link #of},
+     * raised to at least a second and then capped at the configured idle timeout. Without a known lease, it is that
+     * timeout.
+     */
     public Duration limit(FencingGuardOptions options) {
         return silence == null ? options.idleInTransactionTimeout() : silence.limit();
     }
 
     /**
-     * Sends keep-alives while the lease is valid and the transaction is open. They have no reply timeout, because they
-     * queue behind the work's statements, and {@code cache()} lets one that is in flight finish after disposal.
+     * Sends keep-alives while the lease is valid and the transaction is open, up to the number that the schedule
+     * allows, which can be zero. They have no reply timeout, because they queue behind the work's statements, and
+     * {@code cache()} lets one that is in flight finish after disposal.
      *
      * @param isOpen tells from a reply to {@code sql} whether the transaction is still open
      */

@@ -31,7 +31,7 @@ public interface LeaseLookup {
 
     /**
      * Returns a supplier that references the lease weakly, so that an abandoned lease is collected and stops renewing.
-     * (C9)
+     * The supplier then returns zero. (C9)
      */
     static <L> Supplier<Duration> weakly(L lease, Function<L, Duration> remaining) {
         WeakReference<L> reference = new WeakReference<>(lease);

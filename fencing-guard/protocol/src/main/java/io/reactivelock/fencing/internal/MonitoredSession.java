@@ -18,10 +18,11 @@ import reactor.core.publisher.Signal;
 import reactor.util.context.Context;
 
 /**
- * Sends the guard's own statements over a {@link SqlSession}. It applies the reply timeout, qualifies the guard's names
- * with their schema, reports each wait to dead-connection detection, and records errors that make the connection
- * unusable. {@link CallRunner} creates it for a call or an application's transaction, and the dialects send through it.
- * Drivers and timers signal on different threads, so its state is volatile.
+ * Sends the guard's statements, including a user's {@code update}, over a {@link SqlSession}. It applies the reply
+ * timeout, qualifies the guard's names with their schema, reports each wait to dead-connection detection, and records
+ * errors that make the connection unusable. {@link CallRunner} creates one for each attempt of a call, or for an
+ * application's transaction and those that follow it through {@link ApplicationTransaction#next}, and the dialects send
+ * through it. Drivers and timers signal on different threads, so its state is volatile.
  *
  * @param <C> the driver's type of a connection
  */
@@ -146,12 +147,15 @@ public final class MonitoredSession<C> extends Borrowed {
                 : Mono.error(recordError(new EOFException("the reply has no row"))));
     }
 
-    /** Limits the wait for a reply. */
+    /** Applies the reply timeout to a request. A timeout or a lost connection makes this session unusable. */
     public <T> Mono<T> limit(Mono<T> request) {
         return timeouts.limit(request).onErrorMap(this::recordError);
     }
 
-    /** Records what an error says about the connection, before a caller translates or drops that error. */
+    /**
+     * Records what an error says about the connection, before a caller translates or drops that error. Returns the same
+     * error, unless it reports a foreign transaction, which has its own exception.
+     */
     private Throwable recordError(Throwable error) {
         if (dialect.endsConnection(error)) {
             markUnusable();

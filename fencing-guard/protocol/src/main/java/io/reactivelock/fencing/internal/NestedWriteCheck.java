@@ -27,12 +27,15 @@ public record NestedWriteCheck(Object database, String resource) {
         return Flux.<T>from(work).contextWrite(context -> context.put(this, transaction));
     }
 
-    /** Returns whether a Context belongs to a write that still holds the fence. Detached work can outlive its write. */
+    /**
+     * Returns whether a Context belongs to a {@link SqlGuard} write whose work is still running. Detached work can
+     * outlive its write.
+     */
     boolean isInsideOpenWrite(ContextView context) {
         return context.getOrDefault(this, null) instanceof GuardTransaction<?> write && write.isWorkRunning();
     }
 
-    /** Rejects the call if its Context has the mark. */
+    /** Rejects the call if its Context has the mark. That applies even if the marked write has already ended. */
     public <T> Mono<T> rejectInside(String description, Mono<T> call) {
         return Mono.deferContextual(context -> context.hasKey(this) ? Mono.error(nested(description)) : call);
     }

@@ -10,7 +10,10 @@ import reactor.core.publisher.Mono;
  * only once. A consumer is a namespace of ids. Any thread may call it, and invalid arguments throw at once.
  */
 public interface Operations {
-    /** Returns the operations of a consumer, by their id. Each waits up to {@code maxWait} for a running attempt. */
+    /**
+     * Returns a factory for the operations of a consumer, which validates the consumer and the id at each call. Each
+     * waits up to {@code maxWait} for a running attempt.
+     */
     Function<String, Operation> of(String consumer, Duration maxWait);
 
     /** Returns the default limit for the length of a stored result, in characters. */
@@ -33,7 +36,9 @@ public interface Operations {
         /** Stores the id in a caller's transaction unless it is stored, after a wait for a running attempt. */
         Mono<Start> begin(MonitoredSession<?> monitored);
 
-        /** Begins a transaction without a fence, and does the job of {@link #begin} in the same round trip. */
+        /**
+         * Begins a transaction without a fence, and does the job of {@link #begin} in the same round trip if it can.
+         */
         Mono<Start> open(GuardTransaction<?> transaction, Isolation level);
 
         /** Stores the result, or fails if it has more than {@code maxResult} characters. */
@@ -50,7 +55,7 @@ public interface Operations {
      * The state in which a call finds its operation.
      *
      * @param isFirst whether the operation still has to run
-     * @param result the stored result of an operation that is already done
+     * @param result the stored result of an operation that is already done, or null if there is none
      */
     record Start(boolean isFirst, @Nullable String result) {}
 }

@@ -24,8 +24,9 @@ public final class RestartableTransaction {
     }
 
     /**
-     * Rolls back, and stores the id again in a new transaction. Another attempt can take the id in between. After any
-     * error, nothing commits. The handler must not write until the restart has ended, and cannot cancel it.
+     * Rolls back, and stores the id again in a new transaction. Another attempt can take the id in between. If it
+     * commits the id, the restart fails as "still running". After any error, nothing commits. The handler must not
+     * write until the restart has ended, and cannot cancel it.
      */
     public Mono<Void> restart(Isolation level) {
         return transaction.duringWork(Mono.defer(() -> id.open(transaction, level))
@@ -40,7 +41,11 @@ public final class RestartableTransaction {
         return transaction.duringWork(dialect.isolation(transaction.monitored()));
     }
 
-    /** Classifies a statement of the handler, so that the caller knows whether a restart would undo anything. */
+    /**
+     * Classifies a statement of the handler, so that the caller knows whether a restart would undo anything. BEGIN,
+     * COMMIT, a change of auto-commit and uncheckable SQL count as {@code WRITE}. Anything else that cannot write
+     * counts as {@code READ}, including a setting.
+     */
     public StatementKind kindOf(String sql) {
         UserStatement statement = dialect.read(UserStatement.NONE, sql);
         boolean controls = statement.has(StatementKind.BEGIN)

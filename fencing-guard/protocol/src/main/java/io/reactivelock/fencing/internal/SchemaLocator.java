@@ -16,8 +16,8 @@ import reactor.util.Loggers;
  * session's schema, and the guard's statements must still reach the same fences. {@link CallRunner} and
  * {@link ApplicationTransaction} use it. Thread-safe.
  *
- * <p>Each session is queried once, because a routing pool can lead to several guards. If two sessions report different
- * schemas, the pool is ambiguous, and each checkout needs its own query.
+ * <p>The schema is recorded for each physical connection, because a routing pool can lead to several guards. If two
+ * sessions report different schemas, the pool is ambiguous, and each checkout needs its own query.
  */
 final class SchemaLocator {
     private static final Logger LOG = Loggers.getLogger(SchemaLocator.class);
@@ -45,7 +45,10 @@ final class SchemaLocator {
         return known != null && sessions.contains(session.identity()) ? known : null;
     }
 
-    /** Records the schema in which a session finds the guard, or to which it has been directed. */
+    /**
+     * Records the schema in which a session finds the guard, or to which it has been directed. A second schema logs a
+     * warning, and makes the pool ambiguous for good.
+     */
     synchronized void record(SqlSession<?> session, String found) {
         if (schema != null && !schema.equals(found)) {
             LOG.warn(
@@ -61,8 +64,9 @@ final class SchemaLocator {
 
     /**
      * Finds the schema for an application's connection, and qualifies the guard's later statements with it. A session
-     * that may have switched its schema, or whose transaction is aborted, uses the pool's schema. Returns
-     * {@code Mono.empty()} if no query is needed.
+     * that may have switched its schema, or whose transaction is aborted, uses the pool's schema, which may take a
+     * second connection to find. If no schema is found, the names stay unqualified. Returns {@code Mono.empty()} if no
+     * query is needed.
      */
     Mono<Void> locate(CallRunner<?> runner, MonitoredSession<?> monitored, SessionState state, String description) {
         Dialect dialect = runner.dialect();

@@ -31,7 +31,7 @@ public final class SessionState {
         return created;
     }
 
-    /** Records a statement that the application is about to send. */
+    /** Records a statement that the application is about to send. This also clears {@link #hasLostCounts}. */
     public void sending(UserStatement statement) {
         mayHaveLeftSchema |= statement.has(StatementKind.SCHEMA);
         hasPendingMode |= statement.has(StatementKind.MODE);
@@ -84,7 +84,7 @@ public final class SessionState {
         return was;
     }
 
-    /** Records that the guard's commit has overwritten MySQL's {@code ROW_COUNT()} and {@code FOUND_ROWS()}. */
+    /** Records that the guard's own SQL overwrites MySQL's {@code ROW_COUNT()} and {@code FOUND_ROWS()}. */
     public void loseCounts() {
         hasLostCounts = true;
     }

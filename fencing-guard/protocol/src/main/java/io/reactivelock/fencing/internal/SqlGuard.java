@@ -126,8 +126,9 @@ public final class SqlGuard<C> {
     }
 
     /**
-     * Advances again for a nested lock call, which waits for the transactions that earlier calls have checked. Inside a
-     * write it does nothing: that write holds the fence, so no other such transaction can be open. (A17)
+     * Advances again for a nested lock call, which waits for the transactions that earlier calls have checked. If such
+     * a wait is due inside a running write to the same resource, it does nothing: that write holds the fence, so no
+     * other such transaction can be open. (A17)
      */
     private Mono<Void> nestedAdvance(TurnState turn, String resource, Mono<Void> advance) {
         return Mono.deferContextual(context -> turn.awaitsAdvance()
@@ -221,7 +222,10 @@ public final class SqlGuard<C> {
                 .onErrorStop(); // G11
     }
 
-    /** Runs the work in a guarded transaction. With an operation id, the work commits at most once. */
+    /**
+     * Runs the work in a guarded transaction. With an operation id, the work commits at most once. A call whose id is
+     * already stored skips the work and completes empty.
+     */
     public <T> Mono<T> write(
             String resource,
             FencingToken token,
@@ -232,8 +236,9 @@ public final class SqlGuard<C> {
     }
 
     /**
-     * Returns whether {@link #advanceAndWrite} can use one commit. It cannot on a fenced pool, where the application's
-     * own writes commit separately, and therefore need a committed advance.
+     * Returns whether {@link #advanceAndWrite} tries to use one commit. The dialect may still need two. The result is
+     * false on a fenced pool, where the application's own writes commit separately, and therefore need a committed
+     * advance.
      */
     public boolean advancesInWrite() {
         return !runner.fenced.isUsed();
@@ -311,7 +316,9 @@ public final class SqlGuard<C> {
     }
 
     /**
-     * Records that the fence has a lease's token, so that the application's own writes under that lease are checked.
+     * Records a lease's token as fenced, so that the application's own writes under that lease are checked. It sends
+     * nothing, and the JDBC wrapper calls it before the advance. It has no effect unless something checks this pool's
+     * leases and the resource is the token's lock.
      */
     public void fenced(String resource, FencingToken token) {
         runner.fenced.add(this, resource, token);
@@ -352,8 +359,9 @@ public final class SqlGuard<C> {
     }
 
     /**
-     * Tries to free the fence for the next attempt after a lock timeout. That can terminate another session, so the
-     * caller needs a valid lease, which proves that the earlier holder has lost the lock. (E13)
+     * Tries to free the fence for the next attempt after a lock or statement timeout on PostgreSQL. The call still
+     * fails, and the search runs in the background. It can terminate another session, so the caller needs a valid
+     * lease, which proves that the earlier holder has lost the lock. (E13)
      */
     <T> Mono<T> terminateStuckHolderOnTimeout(Mono<T> call, String resource, FencingToken token) {
         return call.onErrorResume(
@@ -386,7 +394,7 @@ public final class SqlGuard<C> {
         return (resource, token) -> observation.advanced(resource, token, since);
     }
 
-    /** Reports the error of a call to the observer. */
+    /** Reports a call's error to the observer, if it is one of the guard's exceptions and has not been reported yet. */
     <T> Mono<T> observed(Mono<T> call) {
         return observation.isObserved() ? call.doOnError(observation::ended) : call;
     }

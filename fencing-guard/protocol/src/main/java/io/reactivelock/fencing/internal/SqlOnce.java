@@ -86,7 +86,10 @@ public final class SqlOnce<C> {
                 .flatMap(start -> start.isFirst() ? GuardTransaction.firstValue(connection, work) : Mono.empty());
     }
 
-    /** Runs the work and stores its result, or emits the result that an earlier attempt has stored. */
+    /**
+     * Runs the work and stores its result, or emits the result that an earlier attempt has stored. Completes empty if
+     * the work has emitted no result, whose id is stored all the same.
+     */
     public Mono<String> remember(String operation, Function<? super C, ? extends Publisher<String>> work) {
         Objects.requireNonNull(work, "work");
         Operations.Operation id = ids.apply(operation);
@@ -121,7 +124,8 @@ public final class SqlOnce<C> {
 
     /**
      * Like {@link #remember}, for a request handler that knows nothing of this transaction. The transaction has the
-     * session's isolation level, and rejects SQL that would obviously end it.
+     * session's isolation level, and rejects SQL that would obviously end it. A handler that completes empty fails the
+     * call.
      */
     public Mono<String> serve(String operation, BiFunction<? super C, RestartableTransaction, Mono<String>> handler) {
         Operations.Operation id = ids.apply(operation);
@@ -146,7 +150,10 @@ public final class SqlOnce<C> {
         });
     }
 
-    /** Emits the result of a completed operation, without waiting for a running one. */
+    /**
+     * Emits the result of a completed operation, without waiting for a running one. Completes empty if no result is
+     * committed, which does not prove that the operation has not run.
+     */
     public Mono<String> lookUp(String operation) {
         Operations.Operation id = ids.apply(operation);
         return runner.query(id.description(), id::lookUp);
@@ -179,7 +186,10 @@ public final class SqlOnce<C> {
         return id.store(monitored, result, maxResult).thenReturn(result);
     }
 
-    /** Stores the id in a new transaction and runs the work. Retries only before the work, which runs at most once. */
+    /**
+     * Tries to store the id in a new transaction, and calls {@code work} even if the id was already stored. Retries
+     * only before the work, which runs at most once.
+     */
     private <T> Mono<T> inNewTransaction(
             Operations.Operation id,
             Isolation level,

@@ -13,7 +13,7 @@ import reactor.core.publisher.Mono;
  * @param <C> the driver's type of a connection
  */
 public interface SqlPool<C> extends ProbeSource<C> {
-    /** Returns the dialect of the database behind this pool. */
+    /** Creates a dialect for the database behind this pool. */
     Dialect dialect(FencingGuardOptions options);
 
     /** Borrows a connection for each subscription. The protocol never cancels the request. */

@@ -11,7 +11,8 @@ import reactor.util.Loggers;
 /**
  * Asks the server to cancel the running statement of a {@link GuardTransaction} that will roll back. Otherwise the
  * statement would keep its locks, or go on waiting for one. A cancel request can overtake its statement, so a timer
- * repeats it until {@link #end}. Thread-safe. (T4)
+ * repeats it until {@link #end}. Each transaction has its own canceller. A failed request makes the connection
+ * unusable, as does any request on MySQL. Thread-safe. (T4)
  */
 final class StatementCanceller {
     private static final Logger LOG = Loggers.getLogger(StatementCanceller.class);
@@ -29,7 +30,7 @@ final class StatementCanceller {
         this.monitored = monitored;
     }
 
-    /** Starts sending cancel requests, unless they have already started or ended. */
+    /** Starts sending cancel requests after a short delay, unless they have already started or ended. */
     synchronized void start() {
         if (requests == null && !hasEnded) {
             requests = CancelBackoff.after(INTERVAL)

@@ -10,12 +10,13 @@ import reactor.core.publisher.Mono;
 
 /**
  * The database-specific checks of an {@link ApplicationTransaction}. The <em>entry check</em> at the start marks the
- * session as a user of its resources, so that the next holder can find and terminate it. The <em>commit check</em>
- * rejects a stale token.
+ * session as a user of its resources, so that the next holder can find and terminate it, and can already reject a stale
+ * token. The <em>commit check</em> ensures that no write commits with one.
  *
- * <p>An instance serves one borrower's leases on one connection. Any thread may call it, but its steps must not
- * overlap, and a failed step needs a {@link #rollBack}. A parameter {@code due} has the tokens that still need an
- * advance, and {@code driverCall} is the driver's own begin, commit or rollback.
+ * <p>Each {@code ApplicationTransaction} has its own instance, as does the check of a guarded write's other leases. Any
+ * thread may call it, but its steps must not overlap, and a failed step needs a {@link #rollBack}. A parameter
+ * {@code due} has the tokens that still need an advance, and {@code driverCall} is the driver's own begin, commit or
+ * rollback.
  */
 public interface TransactionFence {
 
@@ -40,12 +41,15 @@ public interface TransactionFence {
      */
     Mono<Void> open(SortedMap<String, FencingToken> due);
 
-    /** Runs the application's own begin. It must commit no write that is pending. */
+    /**
+     * Runs the application's own begin. It must not commit a pending write without a check, and may send its own SQL
+     * instead of {@code driverCall}.
+     */
     Mono<Void> begin(Mono<Void> driverCall, BeginOptions options);
 
     /**
-     * Records that the driver's own commit or rollback must end this transaction. The driver remembers a setting for
-     * it, and would keep that setting after a COMMIT that the guard sends as SQL.
+     * Records that the driver's own commit or rollback must also run when this transaction ends. The driver remembers a
+     * setting for it, and would keep that setting after a COMMIT that the guard sends as SQL.
      */
     void endThroughDriver();
 
@@ -93,14 +97,20 @@ public interface TransactionFence {
     /** Returns whether {@link #after} must follow a statement inside a transaction. */
     boolean needsStepAfter(UserStatement statement);
 
-    /** Decides the step after a statement. */
+    /**
+     * Updates the state after a statement, and emits the caller's next step. It can send SQL itself, which may even
+     * commit the transaction that the guard has opened around a failed auto-commit statement.
+     */
     Mono<AfterStatement> after(UserStatement statement, boolean hasFailed);
 
     /** Returns why a statement cannot be fenced and how to fix that, or null if it can be fenced. */
     @Nullable
     String obstacle(UserStatement statement, boolean isAutoCommitStatement);
 
-    /** Returns the error of an application's statement, or a rejection if the guard has caused that error. */
+    /**
+     * Returns the error of an application's statement, or a rejection if the guard has caused that error. On MySQL it
+     * also records the error's effects, such as the rollback after a deadlock.
+     */
     Throwable explain(Throwable error);
 
     /**
@@ -111,7 +121,10 @@ public interface TransactionFence {
     /** Prepares the application's own call of the guard's {@code check}. */
     Mono<Void> beforeOwnCheck();
 
-    /** Runs the commit check, which requires the exact tokens and blocks later holders until the transaction ends. */
+    /**
+     * Runs the commit check, which requires the exact tokens and blocks later holders until the transaction ends.
+     * PostgreSQL skips it in a read-only transaction that has written nothing.
+     */
     Mono<Void> check();
 
     /** Checks, commits, and restores the session. */

@@ -45,8 +45,9 @@ final class TransactionTurns {
     }
 
     /**
-     * Registers a statement with its turns, or throws if it writes after one of them has ended. That marks the
-     * transaction rollback-only, unless the transaction belongs to the code around the turn.
+     * Registers a statement with its turns, or throws if it may write and one of them may no longer do so, as after its
+     * end. That marks the transaction rollback-only, unless the statement is in auto-commit or the transaction belongs
+     * to the code around the turn.
      *
      * @param senderTurns the turns of the code that sends the statement
      * @param ownerTurns the turns that own the connection
@@ -88,9 +89,9 @@ final class TransactionTurns {
     }
 
     /**
-     * Lets turns learn the transaction's outcome, and throws for a write in one that has ended.
+     * Lets turns learn the transaction's outcome, and throws for a write in one that may no longer write.
      *
-     * @param delaysLaterTurns whether the turns own the transaction
+     * @param delaysLaterTurns whether a write holds later turns back until the transaction ends
      */
     private static void join(
             TurnWork work,
@@ -148,7 +149,10 @@ final class TransactionTurns {
         }
     }
 
-    /** Fails later turns, because a write with an unknown outcome could still commit after their reads. */
+    /**
+     * Fails later turns if this transaction may have written, because a write with an unknown outcome could still
+     * commit after their reads.
+     */
     void noteUnknown(Throwable outcome) {
         TurnWork current = work;
         if (current != null && mayHaveWritten) {
@@ -165,7 +169,7 @@ final class TransactionTurns {
         }
     }
 
-    /** Ends the transaction, and goes on with the next one, which has no snapshot yet. */
+    /** Lets later turns start, and goes on to track the next transaction, which has no snapshot yet. */
     void restart() {
         end();
         snapshot = Long.MAX_VALUE;

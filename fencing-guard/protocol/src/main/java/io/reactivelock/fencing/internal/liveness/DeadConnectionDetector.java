@@ -27,9 +27,10 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Resets the connections of one pool that are proven dead, or that show no activity for the {@code silenceLimit}.
- * Users' statements have no timeout, so they could otherwise hang on a half-open connection. Each {@code CallRunner}
- * has a detector, which ticks on the parallel scheduler while calls are pending. Thread-safe. (G13)
+ * Resets a connection with a pending call if it is proven dead, or shows no activity for the {@code silenceLimit}. It
+ * also ends the waits for a connection that are registered with it at that limit. Users' statements have no timeout, so
+ * they could otherwise hang on a half-open connection. Each {@code CallRunner} has a detector, which ticks on the
+ * parallel scheduler while calls are pending. Thread-safe. (G13)
  *
  * <p>Only TCP can prove a connection dead. The server can confirm that a session is active, but not the opposite: bytes
  * may be on their way to an idle session, and a missing one may be on another server. This class terminates no session.
@@ -46,7 +47,8 @@ import reactor.util.Loggers;
  * the same, and the lease is lost                  resets the socket after 15 s
  * </pre>
  *
- * <p>All times are ticks of a second, which do not pass while the process is paused.
+ * <p>All times are ticks of a second, which do not pass while the process is paused. The warning after 60 s is logged
+ * once for each detector. Only JDBC reports a lost lease, and a limit below 15 s still applies then.
  */
 public final class DeadConnectionDetector {
 
@@ -121,7 +123,10 @@ public final class DeadConnectionDetector {
         keepTicking();
     }
 
-    /** Schedules one tick for the whole pool, and only while a call waits, so that an idle guard keeps no timer. */
+    /**
+     * Schedules one tick for all of this detector's calls, and only while a call waits or a silence remains to be
+     * cleared, so that an idle guard keeps no timer.
+     */
     private void keepTicking() {
         Scheduler known = timer.get();
         Scheduler current = Schedulers.parallel();

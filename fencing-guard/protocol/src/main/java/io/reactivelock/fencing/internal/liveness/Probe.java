@@ -37,7 +37,8 @@ public final class Probe extends Borrowed {
     }
 
     /**
-     * Sends a statement that is expected to fail. Emits the vendor error code, or nothing if it succeeds.
+     * Sends a statement that is expected to fail. Emits the vendor error code, or nothing if it succeeds. Any other
+     * failure, such as a timeout, is also emitted as the code that {@link ProbeSource#number} gives it.
      *
      * @param keepsSession tells whether the session goes on after an error
      */
