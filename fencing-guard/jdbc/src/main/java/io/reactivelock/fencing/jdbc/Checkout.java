@@ -24,7 +24,10 @@ record Checkout(
         DriverWait driverWait,
         ReadOnlyMode readOnly) {
 
-    /** Returns the database. It throws for an unsupported product, so calls that are not fenced must avoid it. */
+    /**
+     * Returns the database, and detects it on first use. It throws for an unsupported product or driver setting, so
+     * calls that are not fenced must avoid it.
+     */
     FencedDatabase database() throws SQLException {
         return lazyDatabase.of(delegate);
     }
@@ -33,12 +36,18 @@ record Checkout(
         return !database().pool().isMySql();
     }
 
-    /** Returns whether pgjdbc reports an open transaction. On MySQL, the advance detects one on the server instead. */
+    /**
+     * Returns whether pgjdbc reports an open transaction. It is always false on MySQL, where the advance detects one on
+     * the server instead.
+     */
     boolean isInPostgresTransaction() throws SQLException {
         return isPostgres() && new PgDriver(delegate).isInTransaction();
     }
 
-    /** Asks MySQL whether a transaction is open, with a {@code SET TRANSACTION}, which fails inside one. */
+    /**
+     * Asks MySQL whether a transaction is open, with a {@code SET TRANSACTION}, which fails inside one. Outside one, a
+     * {@code ROLLBACK} follows to undo that setting.
+     */
     boolean isInMySqlTransaction() throws SQLException {
         try (Statement probe = delegate.createStatement()) {
             for (String sql : MySqlSessions.REQUIRE_NO_TRANSACTION) {
@@ -58,7 +67,7 @@ record Checkout(
         return isPostgres() ? delegate.isReadOnly() : readOnly.isRequested();
     }
 
-    /** Returns the tokens, by lock name, whose fences have not yet been advanced in this connection's database. */
+    /** Returns the tokens, by lock name, whose fences are not known to have advanced in this connection's database. */
     SortedMap<String, FencingToken> tokensToAdvance(List<BoundLease> held) throws SQLException {
         return database().tokensToAdvance(database().pool().address(delegate), held);
     }

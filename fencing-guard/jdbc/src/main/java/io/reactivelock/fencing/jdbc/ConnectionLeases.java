@@ -23,7 +23,7 @@ final class ConnectionLeases {
         this.lastLeases = ofThread();
     }
 
-    /** Returns the leases that the current thread holds itself. */
+    /** Returns the current thread's own leases that are fenced in this pool, or none after {@link #disable}. */
     List<BoundLease> ofThread() {
         return isDisabled ? List.of() : ThreadLeases.fencedBy(fence);
     }
@@ -33,7 +33,10 @@ final class ConnectionLeases {
         isDisabled = true;
     }
 
-    /** Returns the calling thread's leases, or else those of the last holder if that was another thread. */
+    /**
+     * Returns the calling thread's leases, and remembers it as the last holder if it has any. A thread without leases
+     * gets those of the last holder, even if they have ended, unless it is that holder itself.
+     */
     List<BoundLease> current() {
         List<BoundLease> own = ofThread();
         if (!own.isEmpty()) {
@@ -43,7 +46,10 @@ final class ConnectionLeases {
         return own.isEmpty() && !isDisabled && Thread.currentThread() != lastHolder ? lastLeases : own;
     }
 
-    /** Returns whether neither an earlier caller nor the current thread has a lease. It is safe without the lock. */
+    /**
+     * Returns whether no lease was seen at checkout or by {@link #current}, and the calling thread has none now. It is
+     * safe without the lock.
+     */
     boolean hasNeverHadLease() {
         return lastLeases.isEmpty() && ofThread().isEmpty();
     }
@@ -60,6 +66,7 @@ final class ConnectionLeases {
         return isActive(current());
     }
 
+    /** Throws a permanent error if a lease was lost or released, and records on it that its work was affected. */
     static void requireHeld(List<BoundLease> leases) {
         for (BoundLease lease : leases) {
             if (!lease.isHeld()) {

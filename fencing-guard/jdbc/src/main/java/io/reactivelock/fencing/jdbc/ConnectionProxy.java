@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates dynamic proxies for a JDBC connection and for its statements, result sets and metadata, so that the guard
- * sees each call that can send SQL. The handlers sort JDBC's methods into the few abstract methods of this class, on
- * the caller's thread. {@link FencedConnection} and {@link WorkConnection} implement these, and decide what may be
- * sent.
+ * sees the calls that can send SQL. An object that has no proxy, such as an unwrapped one, bypasses it. The handlers
+ * sort JDBC's methods into the few abstract methods of this class, on the caller's thread. {@link FencedConnection} and
+ * {@link WorkConnection} implement these, and decide what may be sent.
  */
 abstract class ConnectionProxy {
     /** Replaces a missing argument array, so that a handler can always read the first element. */
@@ -71,7 +71,10 @@ abstract class ConnectionProxy {
         this.delegate = delegate;
     }
 
-    /** Runs one of the {@code Statement.execute} methods. For a batch, {@code sql} has all its SQL strings. */
+    /**
+     * Runs one of the {@code Statement.execute} methods. For a batch, {@code sql} has all its SQL strings. The guard
+     * uses {@code running}, the statement below the proxy, to cancel the call and to preserve its result.
+     */
     abstract @Nullable Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Invocation call)
             throws SQLException;
 
@@ -81,13 +84,19 @@ abstract class ConnectionProxy {
     /** Runs a call that may use the network, but changes no table data. */
     abstract @Nullable Object run(CallKind kind, Invocation call) throws SQLException;
 
-    /** Runs {@code commit}, {@code rollback}, {@code close}, or an accessor of the auto-commit or read-only mode. */
+    /**
+     * Runs {@code commit}, {@code rollback}, {@code close}, or an accessor of the auto-commit or read-only mode. A
+     * rollback to a savepoint goes to {@link #run} instead.
+     */
     abstract @Nullable Object control(String method, @Nullable Object argument, Invocation call) throws SQLException;
 
     /** Returns whether read-only result sets need a proxy too. A proxy costs time for each row. */
     abstract boolean wrapsResults();
 
-    /** Returns the SQL to send in place of the argument of {@code Statement.execute}. */
+    /**
+     * Returns the SQL to send in place of the argument of an {@code execute} method. Prepared statements and batches
+     * are not rewritten.
+     */
     String rewrite(String sql) throws SQLException {
         return sql;
     }
@@ -100,7 +109,10 @@ abstract class ConnectionProxy {
         return null;
     }
 
-    /** Returns the saved warnings if there are any, and otherwise the driver's. */
+    /**
+     * Returns the warnings of the saved diagnostics, even if they have none. Without such a copy, it returns the
+     * driver's.
+     */
     private @Nullable Object warnings(boolean onStatement, @Nullable Object driverWarnings) {
         MySqlDiagnostics saved = savedDiagnostics();
         return saved == null ? driverWarnings : saved.getWarnings(onStatement);
@@ -113,10 +125,13 @@ abstract class ConnectionProxy {
         }
     }
 
-    /** Called when the application has read a statement's last row, or has closed the statement or its result. */
+    /**
+     * Called after the application closes a statement, or closes or exhausts a result set that has a proxy. It can be
+     * called several times for one result.
+     */
     void onResultEnd(Statement statement) throws SQLException {}
 
-    /** Returns the connection for the application. Call it once, before the connection is shared. */
+    /** Creates the connection proxy for the application. Call it once, before the connection is shared. */
     final Connection proxy() {
         proxy = (Connection) new ConnectionHandler().newProxy(Connection.class);
         return proxy;
@@ -131,7 +146,8 @@ abstract class ConnectionProxy {
     }
 
     /**
-     * Runs a {@code close()}, which is never rejected. It may use the network, so a lost lease must not interrupt it.
+     * Closes a statement or result set, which is never rejected. It may use the network, so a lost lease must not
+     * interrupt it.
      */
     @Nullable
     Object closeResource(Invocation call) throws SQLException {
@@ -140,6 +156,7 @@ abstract class ConnectionProxy {
 
     /**
      * Handles the methods that all proxies share, and converts a {@link FencingException} to an {@link SQLException}.
+     * Only a {@link StaleTokenException} from {@code executeQuery} stays unwrapped.
      */
     private abstract class Handler implements InvocationHandler {
         private final Object target;

@@ -34,7 +34,10 @@ final class DriverWait implements PendingCalls.Call {
         }
     }
 
-    /** Counts the current call as pending until the outermost {@link #exit}, unless it is already counted. */
+    /**
+     * Counts the current call as pending until the outermost {@link #exit}, unless it is already counted. Outside a
+     * call, it does nothing.
+     */
     void register(PendingCalls pendingCalls) {
         if (registry == null && isInCall) {
             registry = pendingCalls;

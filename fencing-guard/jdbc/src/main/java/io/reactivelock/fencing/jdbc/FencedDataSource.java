@@ -12,7 +12,7 @@ import javax.sql.DataSource;
 /**
  * The {@link DataSource} that {@link JdbcFencingGuard#dataSource()} returns. It borrows from the application's pool on
  * the calling thread, and wraps each connection in a {@link FencedConnection}, because the thread may acquire a lock
- * later. If the thread already has a lease, {@link PoolWait} limits its wait. Thread-safe.
+ * later. If the thread already has a lease that is fenced in this pool, {@link PoolWait} limits its wait. Thread-safe.
  */
 record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements DataSource, BorrowLimit {
     @Override

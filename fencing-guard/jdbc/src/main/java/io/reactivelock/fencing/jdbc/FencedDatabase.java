@@ -68,7 +68,10 @@ final class FencedDatabase {
         checkout.driverWait().register(pendingCalls);
     }
 
-    /** Creates the driver-independent part of a transaction under the leases. It sends nothing. */
+    /**
+     * Creates the driver-independent part of a transaction under the leases. It registers their tokens as fenced, but
+     * sends nothing. It throws if none of the tokens names a lock.
+     */
     ApplicationTransaction<JdbcSession> transaction(
             JdbcSession session, List<BoundLease> leases, SessionState sessionState) {
         for (BoundLease bound : leases) {
@@ -82,7 +85,10 @@ final class FencedDatabase {
         return chain.on(session, sessionState);
     }
 
-    /** Returns whether {@link JdbcFencingGuard#write} can skip the advance, because it has already happened. */
+    /**
+     * Returns whether {@link JdbcFencingGuard#write} can skip the advance, because it is known to have happened at the
+     * address of the guard's last borrowed connection.
+     */
     boolean hasAdvanced(String resource, FencingToken token, List<BoundLease> leases) {
         String address = pool.lastAddress();
         return hasAdvanced(address, resource, token)
@@ -104,7 +110,10 @@ final class FencedDatabase {
         return address.isEmpty() && lease.hasAdvanced(pool.source());
     }
 
-    /** Returns the tokens, by lock name, whose fences have not yet been advanced at the address. */
+    /**
+     * Returns the tokens, by lock name, whose fences are not known to have advanced at the address. It sends nothing,
+     * but tells {@link AdvanceRegistry} which of them have advanced through another pool.
+     */
     SortedMap<String, FencingToken> tokensToAdvance(String address, List<BoundLease> leases) {
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
         for (BoundLease bound : leases) {

@@ -30,8 +30,9 @@ import reactor.util.context.Context;
 
 /**
  * Runs the guard's steps for one JDBC transaction, or for one statement in auto-commit mode: the advance, the entry
- * check and the commit check. It is the blocking adapter of {@link ApplicationTransaction}, and is called on the
- * application's thread under the connection's lock. Its mutable JDBC state is in {@link TransactionController}.
+ * check and the commit check. An instance can also run just an advance. It is the blocking adapter of
+ * {@link ApplicationTransaction}, and is called on the application's thread under the connection's lock. Its mutable
+ * JDBC state is in {@link TransactionController}.
  *
  * <p>After {@link #finish}, the connection is either evicted, or back in the application's auto-commit mode with no
  * open transaction.
@@ -117,7 +118,8 @@ final class FencedTransaction {
     }
 
     /**
-     * Advances the fences for a statement in auto-commit mode, and begins its transaction if it needs one.
+     * Advances the fences that are due before a statement in auto-commit mode, and begins its transaction if it needs
+     * one.
      *
      * @param disableAutoCommit runs if the driver has to leave auto-commit mode for that transaction
      */
@@ -188,7 +190,8 @@ final class FencedTransaction {
     }
 
     /**
-     * Checks that a statement may run. Inside a transaction, it also waits for a pending entry check.
+     * Throws if a statement may not run. Inside a transaction, it also runs and awaits the checks that must precede the
+     * statement, such as a postponed entry check.
      *
      * @param current the thread's leases now, which may belong to another nested call than those at the start
      */
@@ -214,8 +217,10 @@ final class FencedTransaction {
     }
 
     /**
-     * Runs the application's call, and cancels its statement if a lease is lost. A driver error is replaced by a
-     * {@link FencingException} if fencing caused it, as when the next holder has terminated the session.
+     * Runs the application's call, and cancels {@code running}, if given, when the thread loses a lease. After an
+     * earlier loss, it throws without sending. A driver error is replaced by a {@link FencingException} if fencing
+     * caused it, as when the next holder has terminated the session, or if the session was lost during a statement that
+     * may have committed.
      */
     @Nullable
     Object send(@Nullable Statement running, UserStatement statement, Invocation call) throws SQLException {
@@ -265,7 +270,10 @@ final class FencedTransaction {
         }
     }
 
-    /** Runs the commit check and commits. A failure rolls back. */
+    /**
+     * Runs the commit check, commits and finishes. A lost lease or any other failure rolls back, but a commit whose
+     * reply was lost may have taken effect.
+     */
     void commit() throws SQLException {
         runOrRollBack(this::requireNoLostLease);
         awaitEnd(protocol.commit(unlessAutoCommit(delegate::commit), unlessAutoCommit(delegate::rollback))
@@ -311,8 +319,9 @@ final class FencedTransaction {
     }
 
     /**
-     * Detaches from the connection after the transaction's end, and restores auto-commit. If that fails, it evicts the
-     * connection instead of throwing, which would hide the outcome of the commit.
+     * Detaches from the connection after the transaction's end, and restores the application's auto-commit mode. It
+     * evicts the connection if that fails or if it was already unusable. Throwing instead would hide the outcome of the
+     * commit.
      */
     void finish() throws SQLException {
         Boolean autoCommit = owner.detach();
@@ -336,7 +345,10 @@ final class FencedTransaction {
         session.retire();
     }
 
-    /** Runs a step, and ends the transaction if it fails. */
+    /**
+     * Runs a step, and rolls back and finishes if it fails. A transaction that the step finds already open is reported
+     * as one that began before the lock.
+     */
     private void runOrRollBack(Step step) throws SQLException {
         try {
             step.run();

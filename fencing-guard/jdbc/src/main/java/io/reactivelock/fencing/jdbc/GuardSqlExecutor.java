@@ -18,8 +18,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes the guard's own SQL over JDBC, and reads all rows, the update count and PostgreSQL's notices into a
- * {@link Reply}. It blocks. {@link JdbcSession} calls it under the session's lock.
+ * Executes the guard's own SQL over JDBC, and reads all rows, the last result's row or update count, and PostgreSQL's
+ * notices into a {@link Reply}. It blocks. {@link JdbcSession} calls it under the session's lock.
  */
 final class GuardSqlExecutor {
     private static final Pattern NUMBERED = Pattern.compile("\\$(\\d++)");
@@ -103,7 +103,10 @@ final class GuardSqlExecutor {
         return new Reply(rows, count, notices);
     }
 
-    /** Appends the current result's rows, and returns their number. Strings in a binary character set are decoded. */
+    /**
+     * Appends the current result's rows, and returns their number. Every binary value is decoded as UTF-8, because a
+     * string in a binary character set arrives as bytes.
+     */
     private static int addRows(Statement statement, List<List<@Nullable Object>> rows) throws SQLException {
         int before = rows.size();
         try (ResultSet result = statement.getResultSet()) {

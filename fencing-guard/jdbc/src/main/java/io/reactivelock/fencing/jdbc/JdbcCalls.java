@@ -20,8 +20,8 @@ final class JdbcCalls {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
     /**
-     * Runs cancel requests, and the guard's SQL for callers that must not block. A shared, bounded scheduler could
-     * queue a commit behind the task that waits for it.
+     * Runs the blocking background work of all JDBC guards, such as cancel requests, evictions and the guard's SQL. A
+     * shared, bounded scheduler could queue a commit behind the task that waits for it.
      */
     static final Executor EXECUTOR = RetryingExecutor.cached(JdbcCalls::thread, 60);
 
@@ -74,7 +74,10 @@ final class JdbcCalls {
         }));
     }
 
-    /** Blocks uninterruptibly for a result, and rethrows an {@link SQLException} unwrapped. */
+    /**
+     * Blocks uninterruptibly for a result, which is empty if the {@code Mono} is, and rethrows an {@link SQLException}
+     * unwrapped.
+     */
     static <T> Optional<T> await(Mono<T> call) throws SQLException {
         try {
             return BlockingCalls.awaitUninterruptibly(call);
@@ -88,9 +91,8 @@ final class JdbcCalls {
 
     /**
      * Wraps an error of the guard, because frameworks expect only an {@link SQLException} from a JDBC method. SQLSTATE
-     * 08007 means an unknown outcome, and 40000 a rollback. FG000 (a permanent failure) and FG001 (a stale token) are
-     * the guard's own codes. SQLSTATE 08007 means an unknown outcome, and 40000 a rollback. FG000 (a permanent failure)
-     * and FG001 (a stale token) are the guard's own codes.
+     * 08007 means an unknown outcome, and 40000 a transient failure that had no effect. FG000 (a permanent failure) and
+     * FG001 (a stale token) are the guard's own codes.
      */
     static SQLException toSqlException(FencingException error) {
         if (error instanceof FencingGuardException failure) {

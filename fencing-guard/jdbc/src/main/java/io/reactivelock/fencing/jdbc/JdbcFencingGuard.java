@@ -96,14 +96,15 @@ public final class JdbcFencingGuard implements FencingGuard {
     }
 
     /**
-     * Returns the pool with fenced connections. Threads without a lease use them as before.
+     * Returns the pool with fenced connections. Threads without a lease use them as before, unless they take over a
+     * lock holder's connection or continue a fenced transaction.
      *
-     * <p>The first statement under a lease advances its fence, on the same connection. A transaction is checked against
-     * all leases of the thread at its start and at its commit, and a write in auto-commit mode gets its own checked
-     * transaction. The next holder terminates the session of a transaction that stays open. A statement is rejected
-     * after the loss of a lease, and in a transaction that began before the lock. A rejection is an
-     * {@link SQLException} whose cause is the {@link FencingException}, except that {@code executeQuery} throws a
-     * {@code StaleTokenException} unwrapped.
+     * <p>The first statement under a lease advances its fence if that is still due, normally on the same connection. A
+     * transaction is checked against the thread's leases that are fenced in this pool, at its start and at its commit,
+     * and a write in auto-commit mode gets its own checked transaction. The next holder terminates the session of a
+     * transaction that stays open. A statement is rejected after the loss of a lease, and in a transaction that began
+     * before the lock. A rejection is an {@link SQLException} whose cause is the {@link FencingException}, except that
+     * {@code executeQuery} throws a {@code StaleTokenException} unwrapped.
      *
      * @return the data source for the application; {@code unwrap} reaches the pool
      */
@@ -163,7 +164,7 @@ public final class JdbcFencingGuard implements FencingGuard {
     /**
      * Runs the work in a transaction that begins by checking a token. The thread does not need to hold a lease. The
      * work runs on the caller's thread, with a connection of its own. The fence is advanced first, unless this guard
-     * has done that. A {@link FencingException} is thrown as it is.
+     * knows that it has been. A {@link FencingException} is thrown as it is.
      *
      * @param resource the resource to write
      * @param token the holder's fencing token
@@ -196,7 +197,8 @@ public final class JdbcFencingGuard implements FencingGuard {
 
     /**
      * Checks a token in a transaction that other code has begun and will end. {@link #advance} must have created the
-     * fence. The fence stays locked until that end, and the transaction may write the resource's rows of enforced tables.
+     * fence. The fence stays locked until the transaction ends, and the transaction may write the resource's rows of
+     * enforced tables.
      *
      * @param connection a connection with an open transaction, which no lease fences
      * @param resource the resource to write
@@ -290,7 +292,7 @@ public final class JdbcFencingGuard implements FencingGuard {
         return lazyDatabase.call(database -> database.guard().highestToken(resource));
     }
 
-    /** Returns the pool, because all its users see the same tables. */
+    /** Returns the pool as the identity of this guard's fences, because all its users see the same tables. */
     @Override
     public Object fence() {
         return lazyDatabase.source();

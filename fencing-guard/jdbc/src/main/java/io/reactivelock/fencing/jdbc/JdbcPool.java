@@ -31,7 +31,9 @@ import reactor.core.publisher.Mono;
  */
 final class JdbcPool implements SqlPool<JdbcSession> {
 
-    /** The most threads that wait in {@code getConnection}. Additional requests queue. */
+    /**
+     * The most threads of one guard's borrow executor that wait in {@code getConnection}. Additional requests queue.
+     */
     private static final int BORROW_THREADS = 16;
 
     /** The error code with which MariaDB Connector/J 3.5 reports a closed connection. */
@@ -88,6 +90,7 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return open(borrowExecutor, source::getConnection);
     }
 
+    /** Opens an unpooled connection if {@link KnownPools} can, and otherwise borrows one from the pool. */
     @Override
     public Mono<SqlSession<JdbcSession>> connectOutsidePool() {
         return open(JdbcCalls.EXECUTOR, () -> {
@@ -101,14 +104,18 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return mayRoute ? String.valueOf(connection.getMetaData().getURL()) : "";
     }
 
-    /** Returns the {@link #address} of the connection that the guard borrowed last. */
+    /**
+     * Returns the {@link #address} of the connection that the guard last opened for itself, on any thread, or an empty
+     * string before the first.
+     */
     String lastAddress() {
         return lastAddress;
     }
 
     /**
-     * Gets a connection on the current thread, and commits the pool's set-up statements on it. Every connection that
-     * the guard borrows, for itself or for a lock holder, must come through here.
+     * Gets a connection on the current thread, and lets {@link PoolSetUp} commit the set-up statements that a pool has
+     * left open on PostgreSQL. Every connection that the guard borrows, for itself or for a lock holder, must come
+     * through here.
      */
     Connection checkOut(Call<Connection> connect) throws SQLException {
         return PoolSetUp.commit(source, connect.run());
@@ -134,6 +141,10 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return session;
     }
 
+    /**
+     * Returns the SQLSTATE of a driver's error. A missing SQLSTATE, a timeout and an {@link EOFException} count as a
+     * lost connection. Returns null for other errors, including a wrapped {@link FencingException}.
+     */
     @Override
     public @Nullable String state(Throwable error) {
         if (error instanceof SQLException sqlError && !(error.getCause() instanceof FencingException)) {
@@ -142,7 +153,10 @@ final class JdbcPool implements SqlPool<JdbcSession> {
         return error instanceof TimeoutException || error instanceof EOFException ? FenceErrors.LOST : null;
     }
 
-    /** Returns MySQL's error code. The driver's own codes (below 1000, or 1220) count as a lost connection. */
+    /**
+     * Returns MySQL's error code. The driver's own codes (below 1000, or 1220) count as a lost connection, as do a
+     * timeout and an {@link EOFException}. An error without a {@link #state} gives {@code MySqlErrors.NONE}.
+     */
     @Override
     public int number(Throwable error) {
         if (state(error) == null) {

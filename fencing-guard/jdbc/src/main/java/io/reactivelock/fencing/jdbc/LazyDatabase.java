@@ -55,12 +55,17 @@ final class LazyDatabase {
         return found.get();
     }
 
-    /** Returns the database for a step that sends nothing, and so does not depend on the product. */
+    /**
+     * Returns the database, or the one for PostgreSQL before detection. Use it only where the product does not matter.
+     */
     FencedDatabase knownOrAssumed() {
         return Objects.requireNonNullElse(found.get(), postgres);
     }
 
-    /** Returns the database, and detects it from the connection if necessary. This method may block. */
+    /**
+     * Returns the database, and detects it from the connection if necessary. Detection may block, and throws a
+     * permanent {@link FencingGuardException} for an unsupported product or a driver with {@code transactionReplay}.
+     */
     FencedDatabase of(Connection connection) throws SQLException {
         FencedDatabase known = found.get();
         if (known != null) {
@@ -107,7 +112,10 @@ final class LazyDatabase {
         return known != null ? built : find().flatMap(database -> database == postgres ? built : call.apply(database));
     }
 
-    /** Emits the database. If necessary, it borrows a connection on a guard thread to detect it. */
+    /**
+     * Emits the database. If necessary, it borrows a connection on a guard thread to detect it, within the reply
+     * timeout. A failure is not cached.
+     */
     Mono<FencedDatabase> find() {
         return Mono.fromSupplier(found::get)
                 .switchIfEmpty(JdbcCalls.on(borrowExecutor, () -> {

@@ -27,6 +27,7 @@ final class MySqlDiagnostics {
         this.rows = statement.getUpdateCount();
     }
 
+    /** Returns the statement's update count, which is -1 for a query. */
     long rows() {
         return rows;
     }
@@ -35,7 +36,9 @@ final class MySqlDiagnostics {
         return warnings != null;
     }
 
-    /** Emulates {@code getWarnings} of the statement or of the connection. */
+    /**
+     * Emulates {@code getWarnings} of the statement or of the connection. Reading connection-wide warnings clears them.
+     */
     @Nullable
     SQLWarning getWarnings(boolean onStatement) {
         SQLWarning result = onStatement || isConnectionWide ? warnings : null;

@@ -14,9 +14,9 @@ import org.postgresql.util.PSQLWarning;
 import org.postgresql.util.ServerErrorMessage;
 
 /**
- * Gives the guard the features of pgjdbc 42.7 that JDBC lacks: the transaction status, {@code autosave} and
- * cancellation. No other class of this module refers to pgjdbc's types, so an application on MySQL does not need that
- * driver.
+ * Gives the guard the features of pgjdbc 42.7 that JDBC lacks: the transaction status, the backend's process ID,
+ * {@code autosave}, cancellation and the details of notices. No other class of this module refers to pgjdbc's types, so
+ * an application on MySQL does not need that driver.
  */
 final class PgDriver {
     private final BaseConnection connection;

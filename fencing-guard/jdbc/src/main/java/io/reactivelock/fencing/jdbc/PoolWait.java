@@ -7,9 +7,9 @@ import java.sql.SQLException;
 import java.sql.SQLTransientConnectionException;
 
 /**
- * Limits how long a lock holder waits for a pooled connection. Some pools wait forever, and the
- * lock would stay held meanwhile. The dead-connection detector therefore interrupts the borrowing thread after the
- * guard's {@code silenceLimit}.
+ * Limits how long a lock holder waits for a pooled connection. Some pools wait forever, and the lock would stay held
+ * meanwhile. The dead-connection detector therefore interrupts the borrowing thread after the guard's
+ * {@code silenceLimit}, unless that is zero. An instance serves one wait.
  */
 final class PoolWait {
 
@@ -21,7 +21,10 @@ final class PoolWait {
 
     private PoolWait() {}
 
-    /** Borrows on the current thread, and throws {@link SQLTransientConnectionException} at the limit. */
+    /**
+     * Borrows on the current thread, which is interrupted at the limit. The pool's {@link SQLException} then becomes a
+     * {@link SQLTransientConnectionException}. A pool that ignores the interrupt keeps waiting.
+     */
     static Connection borrow(FencedDatabase database, ThreadLeases.Call<Connection, SQLException> borrow)
             throws SQLException {
         PoolWait wait = new PoolWait();

@@ -10,7 +10,7 @@ import java.util.Optional;
 /**
  * Implements {@code setReadOnly} for a {@link FencedConnection}, whose lock guards it. With a replication URL, that
  * call makes the driver switch to a replica, which may lack the previous lock holder's writes. Under a lease, the mode
- * is therefore undone if the driver's socket changes, and is only reported to the application. (E24)
+ * is therefore undone if the driver's socket changes or is inaccessible, and is only reported to the application. (E24)
  */
 final class ReadOnlyMode {
     private enum State {

@@ -15,8 +15,9 @@ import reactor.util.Loggers;
 
 /**
  * Keeps a statement's result intact when the guard has to send SQL right after it, such as the commit of a statement in
- * auto-commit mode. It postpones that step while rows are streaming, and saves the MySQL warnings and row count that
- * the step overwrites. Each {@link FencedConnection} has one instance, which its lock guards.
+ * auto-commit mode. It postpones that step for a streaming MySQL query in auto-commit mode, and otherwise turns
+ * streaming off. It also saves the MySQL warnings and row count that the step overwrites. Each {@link FencedConnection}
+ * has one instance, which its lock guards.
  */
 final class ResultPreserver {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
@@ -70,15 +71,19 @@ final class ResultPreserver {
         return null;
     }
 
-    /** Records whether a statement that needs no step after it has opened a streaming result. */
+    /**
+     * Records whether a statement that needs no step after it may have opened a stream that blocks the connection,
+     * judging only by its fetch size.
+     */
     void trackStream(@Nullable Statement running) throws SQLException {
         streamFetchSize = running == null ? 0 : running.getFetchSize();
         streaming = streamFetchSize == EXCLUSIVE_STREAM ? running : null;
     }
 
     /**
-     * Sends a statement, and runs the guard's step after it. On MySQL, a streaming query is committed after its last
-     * row. Any other result is read completely first, as pgjdbc does in auto-commit mode anyway.
+     * Sends a statement, and runs the guard's step after it. The step also runs after a failure. For a single streaming
+     * MySQL query in auto-commit mode, it is postponed until {@link #endStream}. Any other result is read completely
+     * first, as pgjdbc does in auto-commit mode anyway.
      */
     @Nullable
     Object sendWithStepAfter(
@@ -139,8 +144,9 @@ final class ResultPreserver {
     }
 
     /**
-     * Saves the statement's diagnostics, and runs the guard's step after it. If both fail, the statement's error wins.
-     * A {@code BatchUpdateException} is replaced, because its update counts may be wrong after a failed commit.
+     * Saves the statement's diagnostics, and runs the guard's step after it. If both fail, the statement's error wins,
+     * unless it is a {@code BatchUpdateException}, whose update counts may now be wrong. This method then throws a copy
+     * with all statements marked as failed if the step's error is a transient rollback, and otherwise the step's error.
      *
      * @param failure the statement's error, which the caller rethrows, or null
      */
@@ -203,6 +209,7 @@ final class ResultPreserver {
         return statement == streaming;
     }
 
+    /** Closes the streaming statement, if there is one, and runs its postponed commit. */
     void closeStream(@Nullable FencedTransaction open) throws SQLException {
         if (streaming != null) {
             streaming.close();

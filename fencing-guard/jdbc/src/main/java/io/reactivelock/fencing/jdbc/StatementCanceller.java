@@ -18,7 +18,8 @@ import reactor.util.Loggers;
 /**
  * Cancels a running statement when one of its leases is lost, so that it releases its row locks. The executing thread
  * passes it to {@link ThreadLeases#shielded}, and closes it afterwards. A cancel request can reach the server before
- * the statement does, so a guard thread repeats the request until the statement returns. (W2)
+ * the statement does, so a guard thread repeats the request with growing delays until the statement returns or a
+ * request fails. (W2)
  */
 final class StatementCanceller implements Consumer<BoundLease>, AutoCloseable {
     private static final Logger LOG = Loggers.getLogger(JdbcFencingGuard.class);
@@ -46,7 +47,10 @@ final class StatementCanceller implements Consumer<BoundLease>, AutoCloseable {
         return statement == null ? null : new StatementCanceller(leases, session, statement);
     }
 
-    /** Starts to cancel the statement if it runs under the lost lease. This method does not block. */
+    /**
+     * Starts to cancel the statement if it runs under the lost lease, and records on that lease that its work was
+     * affected. This method does not block.
+     */
     @Override
     public void accept(BoundLease lost) {
         if (!leases.contains(lost)) {
@@ -65,7 +69,7 @@ final class StatementCanceller implements Consumer<BoundLease>, AutoCloseable {
                                 e));
     }
 
-    /** Sends one cancel request, and returns whether the statement is still running. */
+    /** Sends one cancel request unless this canceller is closed, and returns whether it is still open. */
     private boolean send() throws SQLException {
         lock.lock();
         try {

@@ -33,8 +33,8 @@ final class StatementQueue implements Executor {
     }
 
     /**
-     * Lets the subscribing thread run the tasks that {@code step} submits, if the queue is idle, until it is empty
-     * again.
+     * Lets the thread that subscribes to {@code step} run all tasks, whoever submits them, until the queue is empty
+     * again. The subscription blocks meanwhile. If the queue is busy, the thread only subscribes.
      */
     <T> Mono<T> runOnCaller(Mono<T> step) {
         return new Mono<>() {

@@ -29,7 +29,9 @@ import org.jspecify.annotations.Nullable;
  * a transaction from before the lock   is rejected; the commit of that transaction is checked
  * </pre>
  *
- * <p>A statement without a lease joins a fenced transaction if one is open. Otherwise it goes straight to the driver. A
+ * <p>A fence is advanced only if that is still due, and the entry check waits for a statement that needs it. A
+ * statement without a lease joins a fenced transaction if one is open. Otherwise it goes straight to the driver, as do
+ * a read under inherited leases that have ended, and the {@code ROLLBACK} of a transaction from before the lock. A
  * nested lock call may also join the unfenced transaction of its outer call.
  */
 record StatementRunner(Checkout checkout, TransactionController transactions, ResultPreserver results) {
@@ -101,8 +103,8 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
     }
 
     /**
-     * Runs a call in which the driver may begin a transaction. The fence is advanced first, because an advance needs a
-     * commit of its own.
+     * Runs a call in which the driver may begin a transaction. If none is open, the fences that are due are advanced
+     * first, because an advance needs a commit of its own. In auto-commit mode, that happens only for an unwrap.
      *
      * @param isUnwrap whether the call returns a driver object, which can also begin a transaction later
      */
@@ -147,7 +149,10 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
         return call.run();
     }
 
-    /** Sends a statement in the current fenced transaction, or in a new one. */
+    /**
+     * Sends a statement in the current fenced transaction, or in a new one. A {@code SET autocommit} begins none: it is
+     * applied like {@code setAutoCommit}, which may commit, and then sent.
+     */
     private @Nullable Object executeFenced(
             List<BoundLease> leases, @Nullable Statement running, UserStatement statement, Invocation call)
             throws SQLException {

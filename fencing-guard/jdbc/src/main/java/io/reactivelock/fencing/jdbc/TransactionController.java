@@ -40,7 +40,10 @@ final class TransactionController {
         OPEN
     }
 
-    /** The first keywords of the statements that neither begin nor end a transaction in auto-commit mode. */
+    /**
+     * The first keywords of common statements that are assumed to neither begin nor end a transaction in auto-commit
+     * mode.
+     */
     private static final Set<String> PLAIN_VERBS =
             Set.of("select", "with", "values", "insert", "update", "delete", "replace", "show", "set", "use");
 
@@ -80,7 +83,8 @@ final class TransactionController {
     /**
      * Begins the fenced transaction for a statement, or adopts the transaction that is open on the server.
      *
-     * @throws FencingException if a lease has ended, or if the open transaction began before the lock was acquired
+     * @throws FencingException if a lease has ended, if the open transaction began before the lock or before a due
+     *     advance and cannot be joined, if the statement cannot be fenced, or if the advance or entry check fails
      */
     FencedTransaction begin(List<BoundLease> leases, UserStatement statement, boolean isAutoCommit)
             throws SQLException {
@@ -120,10 +124,11 @@ final class TransactionController {
     }
 
     /**
-     * Advances the fences of the current leases, unless a transaction is open.
+     * Advances the fences that are due, unless a transaction is open or no lease is active. It first leaves a replica,
+     * and throws if one of the leases has ended.
      *
      * @param evenInAutoCommit whether to advance in auto-commit mode too
-     * @return the finished transaction that ran the advance, or null if there was none
+     * @return the finished transaction that ran this step, even if nothing was due, or null if it was skipped
      */
     @Nullable
     FencedTransaction advanceIfIdle(boolean evenInAutoCommit) throws SQLException {
@@ -170,7 +175,7 @@ final class TransactionController {
         }
     }
 
-    /** Schedules an eviction if a rejected statement came from a stale holder, and returns the rejection. */
+    /** Schedules an eviction at close if the token was stale or a lease has ended, and returns the rejection. */
     FencingException recordRejection(FencingException rejection, List<BoundLease> leases) {
         evictsOnClose |=
                 rejection instanceof StaleTokenException || !leases.stream().allMatch(BoundLease::isHeld);
@@ -250,7 +255,8 @@ final class TransactionController {
     }
 
     /**
-     * Sets the application's mode. JDBC commits when auto-commit is turned on, so that change runs the commit check.
+     * Sets the application's mode. JDBC commits when auto-commit is turned on, so that change runs the commit check for
+     * a lock holder's open transaction. It does nothing after an eviction.
      */
     void setAutoCommit(boolean value) throws SQLException {
         if (isEvicted) {
@@ -278,6 +284,9 @@ final class TransactionController {
         }
     }
 
+    /**
+     * Commits, with the commit check for a lock holder's transaction. In auto-commit mode, the driver may reject it.
+     */
     void commit() throws SQLException {
         if ((isDriverInAutoCommit() && current != null) || !commitWithCheck()) {
             delegate.commit();
@@ -305,7 +314,10 @@ final class TransactionController {
         return !delegate.isClosed() && delegate.getAutoCommit();
     }
 
-    /** Checks and commits the fenced transaction, or any other of a lock holder. Returns false if there is none. */
+    /**
+     * Checks and commits the fenced transaction, or any other of a lock holder. Returns false without committing if
+     * there is none, or if it is an unfenced one while pgjdbc is in auto-commit mode.
+     */
     private boolean commitWithCheck() throws SQLException {
         if (current == null && hasUncheckedTransaction() && !(checkout.isPostgres() && delegate.getAutoCommit())) {
             attach(new FencedTransaction(this, checkout, checkout.leases().current()))
@@ -319,7 +331,11 @@ final class TransactionController {
         return true;
     }
 
-    /** Rolls back what is open under a lease, because some pools would commit it or leave it to the next borrower. */
+    /**
+     * Rolls back what is open under a lease, because some pools would commit it or leave it to the next borrower. It
+     * also completes a rejected {@code setAutoCommit(true)}, and evicts the connection of a stale holder whose
+     * statement was rejected.
+     */
     void beforeClose() throws SQLException {
         if (current != null) {
             current.protocol().warnOfOpenWrites();

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the calls on the connection that {@link JdbcFencingGuard#write} passes to its callback, on the callback's
- * threads. The guard owns that transaction, so {@code commit} and {@code rollback} are rejected, and {@code close} does
+ * threads. The guard owns that transaction, so {@code commit()}, {@code rollback()} and {@code setAutoCommit(true)} are
+ * rejected, which fails the write even if the callback catches the error. Savepoints work, and {@code close} does
  * nothing. The {@link RequestBarrier} rejects statements after the callback has returned. (E22)
  */
 final class WorkConnection extends ConnectionProxy {
@@ -46,7 +47,8 @@ final class WorkConnection extends ConnectionProxy {
     }
 
     /**
-     * Runs a call if the barrier admits it. This needs the session's lock: the previous call may end the transaction.
+     * Runs a call, or throws if the callback or its transaction has ended. This needs the session's lock: the previous
+     * call may end the transaction.
      */
     private @Nullable Object admitAndRun(Invocation call) throws SQLException {
         RequestBarrier.Request request = barrier.admit(null);
