@@ -44,7 +44,7 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
         return options;
     }
 
-    /** Returns the factory, because all users of one factory see the same tables. */
+    /** Returns the factory as the identity of the fences, because its users are assumed to see the same tables. */
     @Override
     public Object fence() {
         return factory;
@@ -77,7 +77,8 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     }
 
     /**
-     * Acquires the lock, and advances and writes in one transaction. {@link GrantRetry} decides whether to try again.
+     * Acquires the lock, and advances and writes, in one transaction where possible. {@link GrantRetry} decides whether
+     * to try again.
      */
     private <T> Mono<T> acquireAndWrite(
             LockClient locks, GrantRetry grant, Function<? super Connection, ? extends Publisher<? extends T>> work) {
@@ -95,8 +96,9 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     }
 
     /**
-     * Wraps the work to register its lease as fenced. A lock backend in the same database can advance the fence with
-     * the grant, which this guard would not notice.
+     * Wraps the work to register its lease as fenced, so that a fenced pool checks the application's own writes under
+     * it. This sends no SQL. A lock backend in the same database can advance the fence with the grant, which this guard
+     * would not notice.
      */
     private <P> Function<Lease, P> fenced(Function<? super Lease, ? extends P> work) {
         Objects.requireNonNull(work, "work");

@@ -129,17 +129,20 @@ public interface R2dbcFencingGuard extends FencingGuard {
     /**
      * Checks the token in the caller's transaction, and locks the resource's fence until that transaction ends. A later
      * holder cannot advance before then, and an earlier holder cannot commit. A token above the fence is accepted and
-     * becomes the fence with the commit. Above READ COMMITTED, the token must have been advanced first.
+     * becomes the fence with the commit. Above READ COMMITTED, or if the resource has no fence yet, the token must have
+     * been advanced first.
      *
      * <p>The caller or its transaction manager begins, commits and rolls back. Send the check as the first statement,
      * and wait for its completion before the next one. It is rejected in auto-commit, and inside a savepoint, because a
-     * rollback to the savepoint would drop the lock. An error leaves the transaction aborted. A cancel does not stop
-     * the statement.
+     * rollback to the savepoint would drop the lock. An error from the server leaves the transaction aborted. A cancel
+     * does not stop the statement.
      *
-     * <p>The check also sets the lock timeout and the idle timeout for the rest of the transaction. If the token
-     * belongs to a lease in the Reactor Context, the idle timeout is the remaining lease time. The guard then sends
-     * keep-alive statements while the lease is valid and the transaction is open, so that the server only aborts a
-     * paused holder. See {@link FencingGuardOptions#idleInTransactionTimeout}.
+     * <p>The check also sets the lock timeout and the idle timeout for the rest of the transaction, but keeps a
+     * session's own lock timeout, and its idle timeout if that is shorter. If the token belongs to a lease in the
+     * Reactor Context, the idle timeout is the remaining lease time, but at least one second and at most
+     * {@link FencingGuardOptions#idleInTransactionTimeout}. The guard then sends keep-alive statements while the lease
+     * is valid and the transaction is open, so that the server does not take a waiting holder for a paused one. They
+     * stop after the duration of that option.
      *
      * @param connection a connection with an open transaction
      * @param resource the resource to write
@@ -198,8 +201,9 @@ public interface R2dbcFencingGuard extends FencingGuard {
      *
      * <p>The work's connection ends with the work. A statement that is subscribed later, as after {@code cache()} or a
      * detached {@code subscribe()}, fails with a permanent {@link FencingGuardException} and logs a warning. The commit
-     * waits for the statements that are still running, up to the reply timeout. The connection cannot begin, commit
-     * or roll back, and ignores {@code close()}.
+     * waits for the statements that are still running, up to the reply timeout. The connection rejects the methods that
+     * begin, commit or roll back, and ignores {@code close()}. A COMMIT sent as SQL does take effect, and the call then
+     * fails.
      *
      * <p>The work must use the given connection for this resource. A nested {@code write}, {@code writeOnce},
      * {@code update} or {@code advance} of the same resource would wait for the outer transaction. The guard detects
@@ -228,9 +232,10 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * holder or a later one can safely retry it after an unknown outcome.
      *
      * <p>Emits the work's value after the commit, or completes empty if the work was empty. If the operation is already
-     * committed, it completes empty without calling the work. The id is stored in {@code fencing_guard_operation} in
-     * the work's transaction, until it is {@linkplain io.reactivelock.fencing.r2dbc.tools.Once#forget deleted}. Failed
-     * work stores no id, so a retry runs it again.
+     * committed, it completes empty without calling the work, provided that the token passes the check. The id is
+     * stored in {@code fencing_guard_operation} in the work's transaction, until it is
+     * {@linkplain io.reactivelock.fencing.r2dbc.tools.Once#forget deleted}. Failed work stores no id, so a retry runs
+     * it again.
      *
      * @param resource the resource to write
      * @param token the holder's fencing token

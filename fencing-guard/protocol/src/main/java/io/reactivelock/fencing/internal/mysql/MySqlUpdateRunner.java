@@ -15,8 +15,9 @@ import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs the guard's {@code update}, a user's single write with the token check in its WHERE clause, and advances row
- * fences. {@link MySqlFences} calls it, and each call borrows its own connection. Thread-safe.
+ * Runs the guard's {@code update}, a user's single write under a token check, and advances row fences.
+ * {@link MySqlFences} calls it. Each subscription borrows a connection, and borrows again if it falls back to a
+ * transaction. Thread-safe.
  */
 final class MySqlUpdateRunner {
     private final CallRunner<?> runner;
@@ -43,8 +44,9 @@ final class MySqlUpdateRunner {
     }
 
     /**
-     * Tries one statement that includes the check. If that cannot be done or writes nothing, a guarded transaction
-     * waits for the fence, and either rejects the token or runs the user's statement.
+     * Returns an update that first tries one statement with the check in its WHERE clause. If that cannot be done,
+     * writes no row, or fails because of a lock or an enforced table, a guarded transaction waits for the fence, and
+     * either rejects the token or runs the user's statement.
      */
     Update update(String resource, FencingToken token, String sql, Supplier<GuardTransaction.Plan> guarded) {
         MySqlWrite write = parse(sql);
@@ -84,6 +86,7 @@ final class MySqlUpdateRunner {
                                         : verify(session, rows, false).thenReturn(0L))));
     }
 
+    /** Advances the rows of a key, and rolls back unless it has rows and all then have this token and holder. */
     Mono<Void> advance(MySqlRowFence rows) {
         return runner.run(
                 runner.dialect().unfenced(rows.description(), Isolation.READ_COMMITTED),

@@ -24,7 +24,11 @@ public final class MySqlWaits {
                 session, session.send(MySqlTransactionSql.limitWaits(timeout)).then(statement));
     }
 
-    /** Restores the timeout after any outcome. A cancel queues that at once, ahead of the caller's next statement. */
+    /**
+     * Restores the timeout after a value, an error or a cancel, but not after an empty completion, so {@code limited}
+     * must not be empty. A cancel queues the restore at once, ahead of the caller's next statement. The reply timeout
+     * limits the whole sequence.
+     */
     private static <T> Mono<T> restoring(MonitoredSession<?> session, Mono<T> limited) {
         return session.limit(Mono.defer(() -> {
             Mono<Reply> restore = session.send(MySqlTransactionSql.RESTORE_WAITS)

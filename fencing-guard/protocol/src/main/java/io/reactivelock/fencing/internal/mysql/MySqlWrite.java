@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The meaning of backslashes, comments and named parameters depends on the server, its {@code sql_mode} and the
  * driver. This class does not guess. It only adds a condition to a <em>plain</em> statement: an UPDATE or DELETE of one
- * table that has none of these. All other statements must run unchanged, in a guarded transaction. Immutable.
+ * table that has none of these, and no other doubtful syntax, such as IGNORE. All other statements must run unchanged,
+ * in a guarded transaction; a row fence rejects them. Immutable.
  */
 final class MySqlWrite {
     private static final Pattern START = Pattern.compile(
@@ -41,9 +42,10 @@ final class MySqlWrite {
             "(SELECT token=? AND holder=UNHEX(?) FROM fencing_guard WHERE resource=UNHEX(?) FOR UPDATE NOWAIT)";
 
     private final String sql;
+    /** The lexical tokens, or none if the SQL is ambiguous or malformed. */
     private final List<Token> tokens;
 
-    /** The index of the WHERE token, or the number of tokens if there is none. */
+    /** The index of the first WHERE outside parentheses, or the number of tokens if there is none. */
     private final int where;
 
     /** The index of the first ORDER or LIMIT outside parentheses, or the number of tokens if there is none. */
@@ -69,7 +71,7 @@ final class MySqlWrite {
     }
 
     /**
-     * Reads a statement.
+     * Reads a statement. One that starts with WITH is assumed to be a write.
      *
      * @throws IllegalArgumentException if the SQL is not one write, or has RETURNING; in SQL that cannot be tokenised,
      *     RETURNING and further writes go undetected
@@ -112,6 +114,7 @@ final class MySqlWrite {
         return parameters;
     }
 
+    /** Returns how many of the user's parameters precede those of the condition that {@link #where(String)} adds. */
     int parametersBeforeCondition() {
         return parametersBeforeCondition;
     }
@@ -121,7 +124,7 @@ final class MySqlWrite {
         return Objects.requireNonNull(fenced, "the statement is not plain");
     }
 
-    /** Returns the plain statement with one more condition, which comes after the user's own. */
+    /** Returns the statement with one more condition after the user's own, or throws if it is not plain. */
     String where(String condition) {
         if (!isPlain) {
             throw rejected(
@@ -164,7 +167,7 @@ final class MySqlWrite {
                 .count();
     }
 
-    /** Returns the tokens without a final semicolon, or none if the SQL string has more than one possible reading. */
+    /** Returns the tokens without a final semicolon, or none if the SQL may be ambiguous or is unbalanced. */
     private static List<Token> tokens(String sql) {
         List<Token> tokens = new ArrayList<>();
         int depth = 0;

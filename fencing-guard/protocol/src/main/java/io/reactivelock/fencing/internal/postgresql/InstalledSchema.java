@@ -19,7 +19,8 @@ import reactor.util.Loggers;
  * chooses the routines to call, and supplies the fallback SQL for the schema of release 2026-12-31. Its queries read
  * only the system catalogues, so they work with either schema.
  *
- * <p>{@link PostgresDialect} owns one instance, which all sessions share. Thread-safe.
+ * <p>{@link PostgresDialect} owns one instance, which all its sessions share. Each guard of a pool has its own.
+ * Thread-safe.
  */
 final class InstalledSchema {
     /** Starts each query: finds the table {@code fencing_guard}, and whether its schema has the current routines. */
@@ -117,7 +118,10 @@ final class InstalledSchema {
     private final PreparePolicy policy;
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
-    /** Whether a session has found the schema of an earlier release. Its routines also exist in today's schema. */
+    /**
+     * Whether any session has found the schema of an earlier release, whose routines also exist in today's schema. Only
+     * {@link #upgraded} resets it, so an upgrade by anyone else goes unnoticed.
+     */
     private volatile boolean isOutdated;
 
     private volatile boolean isVersionKnown;
@@ -132,7 +136,10 @@ final class InstalledSchema {
         return (FENCE + rest).replace(" = ", " OPERATOR(pg_catalog.=) ");
     }
 
-    /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
+    /**
+     * Emits the quoted schema in which a session finds the guard, or nothing if it finds none. If it finds one, this
+     * also records the version, warns once if that is outdated, and lets the policy detect a pooler.
+     */
     Mono<String> locate(MonitoredSession<?> monitored) {
         return monitored
                 .send(LOCATE)
@@ -193,7 +200,7 @@ final class InstalledSchema {
                                 null))));
     }
 
-    /** Logs each problem that {@link #WARNINGS} finds, such as a missing privilege, once per pool. */
+    /** Logs each problem that {@link #WARNINGS} finds, such as a missing privilege, once per instance. */
     Mono<Void> logWarnings(MonitoredSession<?> monitored) {
         return monitored
                 .send(WARNINGS)

@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rewrites the placeholders {@code $1}, {@code $2} and so on in the guard's own SQL, where a dollar sign has no other
  * meaning. {@link PostgresScript} renumbers them, and {@link PostgresDialect#forDriver} replaces them with literals
- * where binding would cost a round trip. Never use it on an application's SQL. Stateless.
+ * where binding would cost a round trip or a prepared statement is undesirable. Never use it on an application's SQL.
+ * Stateless.
  */
 final class ParameterRewriter {
     /** The parameters of a resource, a token and a holder. Without a cast, another user's overload could match. */

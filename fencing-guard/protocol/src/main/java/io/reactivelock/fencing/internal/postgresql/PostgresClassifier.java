@@ -17,7 +17,7 @@ final class PostgresClassifier {
 
     private static final int FLAGS = Pattern.CASE_INSENSITIVE | Pattern.DOTALL;
 
-    /** The server rejects these inside a transaction, so the guard cannot wrap them in one as it wraps a write. */
+    /** The server rejects some or all forms of these inside a transaction, so the guard does not wrap them in one. */
     private static final Pattern NOT_IN_TRANSACTION = Pattern.compile(
             "\\s*+(?:vacuum|cluster|reindex|(?:commit|rollback)\\s++prepared"
                     + "|(?:create|drop|alter)\\s++(?:database|tablespace|subscription|system)"
@@ -45,7 +45,7 @@ final class PostgresClassifier {
      *
      * <p>Whether a backslash escapes a quote depends on {@code standard_conforming_strings}, which the client does not
      * know, so such SQL is parsed both ways. The result with more statements wins, so that none can hide in a literal.
-     * With equally many, both count.
+     * If they differ but are equally long, both count.
      */
     static UserStatement read(UserStatement earlier, String sql) {
         List<StatementKind> usual = kindsOf(code(sql, false));

@@ -33,8 +33,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * Adapts the guard's protocol to PostgreSQL: begins and commits the guard's own transactions, translates errors, and
- * interprets server warnings. A guard has one instance for its pool, which also creates the other classes of this
- * package. Thread-safe: it is called from application threads and from the driver's threads.
+ * interprets server warnings. Each guard, and each helper such as {@code Once}, has its own instance, even if they
+ * share a pool. Thread-safe: it is called from application threads and from the driver's threads.
  */
 public final class PostgresDialect implements Dialect {
     /** The SQLSTATE of the warning for a BEGIN inside an open transaction, where it has no effect. */
@@ -149,7 +149,7 @@ public final class PostgresDialect implements Dialect {
         return "25P02".equals(state(error));
     }
 
-    /** Returns whether one of the guard's exceptions wraps a driver error with this SQLSTATE. */
+    /** Returns whether the direct cause of one of the guard's exceptions has this SQLSTATE. */
     boolean isCausedBy(Throwable translated, String state) {
         Throwable cause = translated.getCause();
         return cause != null && state.equals(state(cause));
@@ -180,6 +180,7 @@ public final class PostgresDialect implements Dialect {
         return errors.isLost(error);
     }
 
+    /** Runs the call, or fails if the driver reports an open transaction. It does not change the session's mode. */
     @Override
     public <T> Mono<T> inAutoCommit(MonitoredSession<?> monitored, String description, Supplier<Mono<T>> call) {
         return monitored.session().state() == SqlSession.State.OPEN
@@ -188,8 +189,9 @@ public final class PostgresDialect implements Dialect {
     }
 
     /**
-     * Cancels the running statement, unless it is a commit. A commit that waits for a standby is already durable
-     * locally, so cancelling would not undo it, but would expose its rows before they can survive a failover. (E10)
+     * Cancels the running statement, unless a {@link GuardTransaction} has started its commit. A commit that waits for
+     * a standby is already durable locally, so cancelling would not undo it, but would expose its rows before they can
+     * survive a failover. (E10)
      */
     @Override
     public Mono<Void> interrupt(MonitoredSession<?> monitored, boolean isLast) {
@@ -244,6 +246,7 @@ public final class PostgresDialect implements Dialect {
         return statement.needsEntry(false);
     }
 
+    /** Emits whether the server reports REPEATABLE READ or above, or nothing if the transaction is aborted. */
     @Override
     public Mono<Boolean> keepsSnapshot(MonitoredSession<?> monitored, @Nullable Boolean isRepeatableRead) {
         return monitored
@@ -327,8 +330,9 @@ public final class PostgresDialect implements Dialect {
     }
 
     /**
-     * Emits the error, and discards the connection if it leads to a standby, so that a retry can reach the primary. The
-     * work can cause the same read-only error in its own transaction, so the session is queried first. (E18)
+     * Signals the failure, and discards the connection after a read-only error, so that a retry can reach the primary.
+     * The work can cause the same error in its own transaction, so the connection is kept if a query shows that the
+     * session is writable. (E18)
      */
     @Override
     public <T> Mono<T> failed(MonitoredSession<?> monitored, Throwable error) {

@@ -44,7 +44,7 @@ import reactor.util.Loggers;
  * transaction either commits before that holder reads, or not at all. (E1)
  */
 final class PostgresFences implements Fences {
-    /** Begins a transaction of the guard, whatever defaults an application has given its session. */
+    /** Begins a short transaction for the guard's own statements, whatever the session's defaults are. */
     static final String BEGIN = "BEGIN ISOLATION LEVEL READ COMMITTED READ WRITE";
 
     private static final String STATEMENT_TIMEOUT = "57014";
@@ -136,6 +136,7 @@ final class PostgresFences implements Fences {
         return new Call<>(description, batches);
     }
 
+    /** Commits and reports one batch, and emits the rest. Completes empty if none is left or the call is cancelled. */
     private Mono<BulkAdvance> advance(
             MonitoredSession<?> monitored, BulkAdvance next, BiConsumer<String, FencingToken> advanced) {
         if (next.isDone() || monitored.isCancelled()) {
@@ -154,9 +155,9 @@ final class PostgresFences implements Fences {
     }
 
     /**
-     * After a wait for the fence has timed out, terminates an earlier holder's session that has stalled in the middle
-     * of a request. This runs in the background, because the caller may hold the pool's only connection. A statement
-     * timeout counts too, since it can expire before the lock timeout.
+     * After a wait for the fence has timed out, tries to terminate an earlier holder's session that has stalled in the
+     * middle of a request or a reply. This runs in the background, because the caller may hold the pool's only
+     * connection. A statement timeout counts too, since it can expire before the lock timeout.
      */
     @Override
     public void endStuckHolder(String resource, FencingToken token, FencingGuardException error) {
@@ -171,7 +172,10 @@ final class PostgresFences implements Fences {
         }
     }
 
-    /** Makes the fence reject tokens up to {@code upTo}. After a lock timeout, the error names the blocking session. */
+    /**
+     * Makes the fence reject tokens up to {@code upTo}, or emits false if the resource has no fence. After a lock
+     * timeout, the error names the blocking session if that can be found.
+     */
     @Override
     public Call<Boolean> fenceOff(String resource, long upTo) {
         FenceCall call = OperatorCalls.fenceOff(resource, upTo, runner.options());
@@ -200,7 +204,7 @@ final class PostgresFences implements Fences {
     /**
      * Checks the tokens in the application's open transaction. In auto-commit, the row lock would end with the check
      * and protect nothing. If the driver does not know the transaction state, the check is therefore preceded by a
-     * statement that fails outside a transaction. (E5)
+     * statement that fails outside a transaction. A successful check starts {@link #keepAlive}. (E5)
      */
     private Mono<Void> check(MonitoredSession<?> monitored, FenceCall call, List<FencingToken> tokens) {
         return Mono.deferContextual(context -> {
@@ -243,8 +247,8 @@ final class PostgresFences implements Fences {
 
     /**
      * Plans a write that advances the fence in the work's transaction, which saves a commit. The routine returns false
-     * for a new fence, for a token that is not higher, and above READ COMMITTED. The guard then rolls back, commits the
-     * advance separately, and begins again, in one more round trip. (E2)
+     * unless the fence exists, the token is valid and higher, and the level is READ COMMITTED. The guard then rolls
+     * back, commits the advance separately, and begins again, in one more round trip if the driver pipelines. (E2)
      */
     @Override
     public GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
@@ -270,7 +274,8 @@ final class PostgresFences implements Fences {
     /**
      * Sends keepalive statements while the lease is valid and the checked transaction is open. Otherwise
      * {@code idle_in_transaction_session_timeout}, which is meant for a paused holder, would also terminate a live one
-     * whose work waits for another service.
+     * whose work waits for another service. None are sent without a known lease, or for longer than the option
+     * {@code idleInTransactionTimeout}.
      */
     private Disposable keepAlive(KeepAlive holder, MonitoredSession<?> monitored) {
         return holder.start(keepAliveTimer, monitored.session(), HolderSilence.SIGN, Reply::isTrue);
@@ -301,8 +306,8 @@ final class PostgresFences implements Fences {
     }
 
     /**
-     * Runs a statement that contains its own fence condition, and emits its row count. If that is 0, the server may not
-     * have evaluated the condition, so a second statement confirms the token.
+     * Returns an update whose statement contains its own fence condition. A count that arrives as a row is final. After
+     * an update count of 0, the server may not have evaluated the condition, so a second statement confirms the token.
      */
     private Update update(FenceCall call, Supplier<FenceCall> confirm) {
         return new Update(

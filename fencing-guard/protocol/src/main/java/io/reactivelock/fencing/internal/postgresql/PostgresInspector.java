@@ -16,9 +16,10 @@ enum PostgresInspector implements SessionInspector {
     INSTANCE;
 
     /**
-     * Emits whether the silent connection's backend is running a statement. It must be older than the silence, because
-     * a process id can be reused after a failover. Behind a pooler, the ids from the handshake are not the server's, so
-     * any long-running statement of the same user counts.
+     * Emits whether the silent connection's backend is running a statement, and is not waiting for its client. The
+     * backend must be older than the silence, because a process id can be reused after a failover. Behind a pooler, the
+     * ids from the handshake are not the server's, and a driver may hide them. Any working session of the same user
+     * then counts, if its transaction or statement is older than half the silence.
      *
      * <p>The query resets the role, which could hide the sessions, and the search_path, which could lead to other
      * functions. It ends with ROLLBACK, because a borrowed connection may arrive with an open transaction.

@@ -24,7 +24,8 @@ import reactor.core.publisher.Mono;
  * and the idempotency filters. Immutable, and called from any thread.
  *
  * <p>An attempt inserts its id in the transaction of its work, so both commit or neither does. A concurrent attempt
- * with the same id waits for that transaction, because only its outcome shows whether the work is done.
+ * with the same id waits for that transaction, up to the lock timeout, because only its outcome shows whether the work
+ * is done.
  */
 record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) implements Operations {
     /** Keeps a pipelined statement from committing by itself, if the transaction has not begun or has ended. */
@@ -81,7 +82,8 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         /**
-         * Sends the result together with the COMMIT. That is safe, because a failed statement aborts the transaction.
+         * Sends nothing yet, but registers the result to be pipelined with the COMMIT. That is safe, because a failed
+         * statement aborts the transaction.
          */
         @Override
         public Mono<?> storeLast(GuardTransaction<?> transaction, String result, int maxResult) {
@@ -92,6 +94,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
             return Mono.empty();
         }
 
+        /** Emits the stored result, or nothing if the id is unknown or has no result. */
         @Override
         public Mono<String> lookUp(MonitoredSession<?> monitored) {
             return monitored
@@ -106,6 +109,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         return PostgresFence.MAX_RESULT;
     }
 
+    /** Deletes up to {@code most} old operations, and emits their number. A null consumer means all consumers. */
     @Override
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
         FenceCall call =
@@ -117,8 +121,8 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
     }
 
     /**
-     * Returns whether the error is a serialization failure. Above READ COMMITTED, an attempt gets one if a concurrent
-     * attempt has committed the same id after its snapshot was taken.
+     * Returns whether the error's direct cause is a serialization failure. Above READ COMMITTED, an attempt gets one if
+     * a concurrent attempt has committed the same id after its snapshot was taken.
      */
     @Override
     public boolean isOvertaken(Throwable error) {

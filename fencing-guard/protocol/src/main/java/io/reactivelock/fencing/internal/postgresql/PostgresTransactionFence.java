@@ -30,12 +30,13 @@ import reactor.core.publisher.Mono;
 import reactor.util.concurrent.Queues;
 
 /**
- * Fences an application's transactions on one PostgreSQL connection. {@code ApplicationTransaction} calls it around each
- * statement, commit and rollback, from the application's or the driver's threads, one step at a time.
+ * Fences an application's transaction or auto-commit statement on PostgreSQL. Each {@code ApplicationTransaction} has
+ * its own instance, and calls it around each statement, commit and rollback, from the application's or the driver's
+ * threads, one step at a time. A guarded write also uses one, only to check the caller's other leases.
  *
  * <p>The entry check takes a shared advisory lock for each lease and compares its token. No fence can rise until the
  * transaction ends. The same call is sent with each COMMIT, where it verifies the fence's triggers, and checks a
- * transaction that has had no entry check.
+ * transaction that has had no entry check. Both checks skip a read-only transaction that has written nothing.
  *
  * <pre>
  * a statement in auto-commit that         runs
@@ -77,7 +78,10 @@ final class PostgresTransactionFence implements TransactionFence {
     /** The cached result of {@code entry()}. */
     private volatile @Nullable Sql entry;
 
-    /** Whether the entry check has been sent. This only saves calls, because the server keeps its own record. */
+    /**
+     * Whether the entry check has been sent and has not failed. This only saves calls, because the server keeps its own
+     * record.
+     */
     private volatile boolean hasEntered;
 
     /** Completes with the reply to an entry check that was pipelined with the application's statements. */
@@ -95,7 +99,7 @@ final class PostgresTransactionFence implements TransactionFence {
     /** Begins this transaction again with the same settings; null if that is impossible. */
     private volatile @Nullable Mono<Void> beginAgain;
 
-    /** Whether SQL began the transaction in auto-commit mode, where the driver may not roll it back. */
+    /** Whether SQL may have begun a transaction in auto-commit mode, where the driver may not roll it back. */
     private volatile boolean isBegunBySql;
 
     /** Whether the guard has wrapped an auto-commit statement in a transaction that the application does not see. */
@@ -147,7 +151,7 @@ final class PostgresTransactionFence implements TransactionFence {
     }
 
     /**
-     * Begins the transaction, but postpones the entry check until the first statement. The check takes a snapshot,
+     * Begins the transaction, but postpones the entry check until a statement needs it. The check takes a snapshot,
      * after which the server would reject {@code SET TRANSACTION ISOLATION LEVEL}.
      */
     @Override
@@ -206,7 +210,10 @@ final class PostgresTransactionFence implements TransactionFence {
         return open(due);
     }
 
-    /** Runs the script and then takes the session-level locks. Emits false behind a pooler. */
+    /**
+     * Runs the script, checks the tokens and takes the session-level locks. Behind a pooler, it only runs the script
+     * and emits false.
+     */
     private Mono<Boolean> enterSession(PostgresScript script) {
         return sessionEntry.enter(script.add(PostgresFences.BEGIN), dialect.schema.sessionEntry(), this::sendScript);
     }
@@ -214,7 +221,8 @@ final class PostgresTransactionFence implements TransactionFence {
     /**
      * Takes the session-level locks before a LOCK TABLE that starts a transaction, so that the next holder can
      * terminate this session and free the table. The usual entry check would take the snapshot before the table is
-     * locked. The transaction is still empty, so it is rolled back and begun again.
+     * locked. The transaction is still empty, so it is rolled back and begun again. This does nothing if the begin
+     * cannot be repeated, if the application has had access to the driver's connection, or behind a pooler.
      */
     private Mono<Void> enterAheadOfLock(UnaryOperator<Mono<Void>> step) {
         Mono<Void> again = beginAgain;
@@ -227,8 +235,8 @@ final class PostgresTransactionFence implements TransactionFence {
 
     /**
      * Checks the tokens again after a statement that may have committed, and releases the session-level locks. No fence
-     * can rise while they are held, so a rejection shows that the statement has released them itself. Its commits
-     * cannot be undone, so the outcome is reported as unknown.
+     * can rise while they are held, so a rejection means that the statement has released them itself, or that a trigger
+     * of the fence is disabled. Its commits cannot be undone, so the outcome is reported as unknown.
      */
     private Mono<Void> leaveAfterAutoCommit() {
         return sessionEntry
@@ -303,6 +311,7 @@ final class PostgresTransactionFence implements TransactionFence {
         return Mono.just(isHidden ? AfterStatement.COMMIT : AfterStatement.STAY);
     }
 
+    /** Returns why the statement cannot be fenced, or null if it can be. */
     @Override
     public @Nullable String obstacle(UserStatement statement, boolean isAutoCommitStatement) {
         return !isAutoCommitStatement && statement.worksAfterEnd()
@@ -340,8 +349,8 @@ final class PostgresTransactionFence implements TransactionFence {
 
     /**
      * Sends the commit check and COMMIT as one SQL string, and then calls the driver's commit to update its state. The
-     * driver finds no transaction, an empty one or an aborted one. Its commit is pipelined only after an entry check,
-     * which already keeps the fence from rising.
+     * driver finds no transaction, an empty one or an aborted one. Its commit is pipelined only if it has a setting to
+     * reset, and after an entry check, which already keeps the fence from rising.
      */
     @Override
     public Mono<Void> commit(Mono<Void> driverCall) {
@@ -376,8 +385,8 @@ final class PostgresTransactionFence implements TransactionFence {
     }
 
     /**
-     * Sends a script ahead of the application's first statement. Nothing has been written yet, so a lost reply is a
-     * transient error, and a script whose prepared statement is gone is retried with literals.
+     * Sends a script ahead of the application's first statement. The application has written nothing yet, so a lost
+     * reply is a transient error, and a script whose prepared statement is gone is retried with literals.
      */
     private Mono<Reply> sendScript(PostgresScript script) {
         Sql sql = script.toSql(dialect.policy.preparesScripts(monitored));

@@ -9,11 +9,12 @@ import java.util.Set;
 import reactor.util.Loggers;
 
 /**
- * Decides for one pool whether the guard sends prepared statements or SQL with literals, which the server must parse
- * and plan each time. It prefers prepared statements wherever they need no additional round trip, until a session loses
- * one. It also remembers whether the pool connects through a pooler such as PgBouncer.
+ * Decides whether the calls that begin or check a transaction are prepared statements or SQL with literals, which the
+ * server must parse and plan each time. It prefers prepared statements wherever they need no additional round trip,
+ * until a session loses one. It also remembers whether the pool connects through a pooler such as PgBouncer.
  *
- * <p>{@link PostgresDialect} owns one instance, which all sessions share. Thread-safe.
+ * <p>{@link PostgresDialect} owns one instance, which all its sessions share. Each guard of a pool has its own.
+ * Thread-safe.
  */
 final class PreparePolicy {
     /**
@@ -55,13 +56,14 @@ final class PreparePolicy {
         }
     }
 
+    /** Returns whether {@link #detectPooler} has ever found or assumed a pooler. False does not rule one out. */
     boolean hasPooler() {
         return hasPooler;
     }
 
     /**
-     * Returns whether a transaction's first call failed because its prepared statement was lost, and if so switches the
-     * pool to literals. The caller can then roll back and retry, because no work has run.
+     * Returns whether a transaction's first call failed because its prepared statement was lost, and if so switches
+     * this policy to literals for good. The caller can then roll back and retry, because no work has run.
      */
     boolean disableIfLost(Sql call, Throwable error) {
         if (call.needsLiterals() || !UNPREPARED.contains(String.valueOf(pool.state(error)))) {

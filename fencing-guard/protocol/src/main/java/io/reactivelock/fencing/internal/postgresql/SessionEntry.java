@@ -12,8 +12,9 @@ import reactor.core.publisher.Mono;
  * waits for these locks, and may then terminate the session. They must therefore be released before the connection
  * returns to its pool.
  *
- * <p>{@link PostgresTransactionFence} uses this class for procedures and batches that commit by themselves, and before
- * an initial LOCK TABLE. Calls may come from different threads, but never overlap.
+ * <p>{@link PostgresTransactionFence} owns one instance. It uses it for auto-commit SQL that must run unchanged, such
+ * as procedures and batches, and before an initial LOCK TABLE. Calls may come from different threads, but never
+ * overlap.
  */
 final class SessionEntry {
     private static final String LEAVE = "SELECT fencing_guard_leave_session($1::pg_catalog.text)";
@@ -35,8 +36,9 @@ final class SessionEntry {
     }
 
     /**
-     * Checks the tokens, takes the locks and commits. Emits false and takes none behind a pooler, which could give the
-     * session to another client. The server detects that from the process id of the client's handshake.
+     * Checks the tokens, takes the locks and commits. Behind a pooler, which could give the session to another client,
+     * it checks and locks nothing, and emits false. The server assumes a pooler unless its process id equals that of
+     * the client's handshake.
      *
      * @param begun a script that leaves a transaction of the guard open
      * @param call the SQL from {@code InstalledSchema.sessionEntry}, which is appended once per lease

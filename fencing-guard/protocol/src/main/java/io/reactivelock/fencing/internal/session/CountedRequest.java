@@ -35,7 +35,10 @@ public final class CountedRequest<T> extends Operators.DeferredSubscription impl
         request.subscribe(this);
     }
 
-    /** Cancels the request and fails, unless its reply has come first. */
+    /**
+     * Cancels the request and signals a {@link TimeoutException}, unless it has already signalled or been cancelled.
+     * The detector calls this only for a wait for a pooled connection.
+     */
     public void giveUp() {
         if (end(true)) {
             super.cancel();
@@ -44,8 +47,8 @@ public final class CountedRequest<T> extends Operators.DeferredSubscription impl
     }
 
     /**
-     * Returns whether this call has deregistered the request. The reply and the detector can race, and only one may
-     * signal.
+     * Deregisters the request, or returns false if it is not registered. The reply and the detector can race, and only
+     * one may signal.
      */
     private boolean end(boolean givesUp) {
         PendingCalls pendingCalls;

@@ -7,9 +7,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The base class for the proxies of a driver's connections, statements and results that a user's code receives. The
- * subclass for each driver passes every request through a {@link RequestBarrier}, on the caller's thread. Dynamic
- * proxies are needed because programs cast these objects to driver interfaces that the guard does not know.
+ * The base class for the proxies of a driver's connections, statements and results that a user's code receives.
+ * Subclasses run on the caller's thread, and must themselves pass requests through a {@link RequestBarrier}; this class
+ * does not. The JDBC guard has its own proxies. Dynamic proxies are needed because programs cast these objects to
+ * driver interfaces that the guard does not know.
  */
 public abstract class Handle implements InvocationHandler {
     protected final Object target;
@@ -52,7 +53,10 @@ public abstract class Handle implements InvocationHandler {
         }
     }
 
-    /** Handles a method call. If it returns the target, the caller receives the proxy instead. */
+    /**
+     * Handles each method except {@code equals} and {@code hashCode}. If it returns the target, the caller receives the
+     * proxy instead.
+     */
     protected abstract @Nullable Object call(Method method, @Nullable Object[] arguments)
             throws ReflectiveOperationException;
 }

@@ -13,9 +13,10 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * Tracks the calls that wait for a reply on one connection, or for a connection from the pool. Senders call
- * {@link #begin} and {@link #end}. While calls are pending, the timer of {@code DeadConnectionDetector} compares
- * {@link #snapshot}s to see whether they progress, and can fail them with {@link #giveUp}. Thread-safe. (G13)
+ * Tracks the calls that wait for a reply during one checkout of a connection, or one wait for a connection from the
+ * pool. Senders call {@link #begin} and {@link #end}. While calls are pending, the timer of
+ * {@code DeadConnectionDetector} compares {@link #snapshot}s to see whether they progress, and can fail them with
+ * {@link #giveUp}. Thread-safe. (G13)
  */
 public final class PendingCalls {
 
@@ -42,7 +43,7 @@ public final class PendingCalls {
      * Creates a tracker for a connection, or with null for a wait for one.
      *
      * @param giveUp ends a wait for a connection, which has no socket to reset
-     * @param onBusy gets this object when its first call begins, and {@code onIdle} when its last one has ended
+     * @param onBusy gets this object each time it becomes busy, and {@code onIdle} each time no call is left
      */
     public PendingCalls(
             @Nullable PhysicalConnection connection,
@@ -78,7 +79,11 @@ public final class PendingCalls {
         }
     }
 
-    /** The state of the calls at one moment. Two snapshots are equal if there was no progress between them. */
+    /**
+     * The state of the calls at one moment. Two snapshots are equal if no progress was observed between them.
+     * {@code needsServer} is false and {@code progress} is 0 if no call waits for the server, if any call holds the
+     * connection up, or after {@link PendingCalls#giveUp}.
+     */
     public record Snapshot(boolean needsServer, long endedCalls, long progress) {}
 
     public synchronized void begin(Call call) {
@@ -96,7 +101,7 @@ public final class PendingCalls {
         }
     }
 
-    /** Counts a request from its subscription to its end. */
+    /** Counts a request from each subscription to its first signal or its cancellation. */
     public <T> Mono<T> during(Mono<T> request) {
         return new Mono<>() {
             @Override
@@ -120,7 +125,7 @@ public final class PendingCalls {
         leaseLostCheck = isLeaseLost;
     }
 
-    /** Returns whether the detector has ended the connection. */
+    /** Returns whether the detector has ended the connection, or the wait for one. */
     public boolean isGivenUp() {
         return isGivenUp;
     }

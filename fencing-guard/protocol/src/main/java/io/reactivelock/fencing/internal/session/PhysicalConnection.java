@@ -21,7 +21,7 @@ public interface PhysicalConnection {
     /** Makes the pending calls fail, for a connection whose socket is hidden. */
     void abort();
 
-    /** Resets the socket, or aborts the connection if it is hidden, so that the pending calls fail at once. */
+    /** Resets the socket, or starts to abort the connection if the socket is hidden, so that the pending calls fail. */
     default void cut() {
         socket().ifPresentOrElse(DriverSocket::reset, this::abort);
     }

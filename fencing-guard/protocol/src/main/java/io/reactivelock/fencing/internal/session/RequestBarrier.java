@@ -17,7 +17,8 @@ import reactor.util.Loggers;
 /**
  * Keeps a user's statements from outliving their transaction. Connection proxies register each request with
  * {@link #admit}. Before its commit or rollback, the transaction calls {@link #close}, which revokes the barrier so
- * that it rejects new requests, and waits for the running ones. Thread-safe. (E22)
+ * that it rejects new requests, and waits for the running ones. A barrier never reopens, so it serves one callback, one
+ * transaction or one statement. Thread-safe. (E22)
  *
  * <p>The user's callback, the <em>work</em>, can end while one of its statements is in flight, as after a timeout or in
  * a detached subscription. Without the barrier, that statement could arrive after the rollback. It would then commit
@@ -71,7 +72,7 @@ public final class RequestBarrier {
 
         /**
          * Runs an action once the barrier is revoked, if this request is still running then. If the barrier is already
-         * revoked, the action runs at once.
+         * revoked, the action runs at once. A second call replaces an action that is still waiting.
          */
         public void whenAwaited(Runnable action) {
             synchronized (RequestBarrier.this) {
@@ -101,9 +102,9 @@ public final class RequestBarrier {
     }
 
     /**
-     * Admits a request.
+     * Admits a request, which the caller must {@linkplain Request#end end}.
      *
-     * @param parent the request that this one is a part of, which may still finish after the end of the work
+     * @param parent the request that this one is a part of, or null; while it runs, a revoked barrier admits its parts
      * @throws FencingGuardException if the work or its transaction has ended
      */
     public Request admit(@Nullable Request parent) {
@@ -141,7 +142,8 @@ public final class RequestBarrier {
     }
 
     /**
-     * Returns the error for a method that begins or ends a transaction. The commit fails even if the work ignores it.
+     * Returns the error for a method that begins or ends a transaction. Unless the barrier is revoked, it also records
+     * that error as {@link #misuse()}, so that the commit fails even if the work ignores it.
      */
     public FencingGuardException reject(String method) {
         return isRevoked
@@ -155,7 +157,7 @@ public final class RequestBarrier {
         isRejectedSql = endsTransaction;
     }
 
-    /** Throws if a SQL string would end the transaction, according to {@link #rejectSqlIf}. */
+    /** Records a misuse and throws if the SQL matches the test of {@link #rejectSqlIf}. By default, none does. */
     public void inspect(String sql) {
         if (isRejectedSql.test(sql)) {
             throw recordMisuse("the statement would have ended the transaction, which only the guard may do"
@@ -168,7 +170,10 @@ public final class RequestBarrier {
         isCancelled = test;
     }
 
-    /** Returns the error for a request after the end of the work. Logs it, because detached code drops errors. */
+    /**
+     * Returns the error for a request after the end of the work. Logs it unless the work was cancelled, because
+     * detached code drops errors.
+     */
     public FencingGuardException late() {
         String message =
                 description + ": the work has ended, so its connection refuses statements; let the work's result"
@@ -197,7 +202,7 @@ public final class RequestBarrier {
         return errorTranslator.apply(error);
     }
 
-    /** Records a failure that the subscriber receives as a value. */
+    /** Records that a request has failed, without translating its error. */
     public void noteFailedRequest() {
         hasFailedRequest = true;
     }
@@ -240,7 +245,7 @@ public final class RequestBarrier {
         return isDrained ? Mono.empty() : drained.asMono();
     }
 
-    /** Revokes the barrier, and completes after its last request. */
+    /** Revokes the barrier, and completes after its last request. The wait has no time limit of its own. */
     public Mono<Void> close() {
         return Mono.defer(this::closeNow);
     }

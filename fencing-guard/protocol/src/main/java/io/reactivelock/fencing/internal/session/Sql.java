@@ -26,7 +26,10 @@ public record Sql(String text, List<? extends @Nullable Object> values, boolean 
         return new Sql(text, List.of(), false);
     }
 
-    /** Returns a call that contains a user's statement, with the call's parameters between those of the user. */
+    /**
+     * Returns a call that contains a user's statement, with the call's parameters inserted into the user's values at
+     * the index {@code call.first()}.
+     */
     public static Sql of(FenceCall call, List<? extends @Nullable Object> userValues) {
         List<@Nullable Object> values = new ArrayList<>(userValues);
         values.addAll(call.first(), call.parameters());

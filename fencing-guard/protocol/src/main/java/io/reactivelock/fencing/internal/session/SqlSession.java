@@ -17,6 +17,7 @@ public interface SqlSession<C> extends PhysicalConnection {
         /** A transaction is open, or the next statement would open one. */
         OPEN,
         AUTO_COMMIT,
+        /** The driver does not expose the state, as with JDBC on MySQL. */
         UNKNOWN
     }
 
@@ -38,14 +39,18 @@ public interface SqlSession<C> extends PhysicalConnection {
     Mono<Reply> send(Sql statement);
 
     /**
-     * Returns a request that a timer can repeat during the current transaction. It completes empty after that
-     * transaction, and must not reach the connection's next user. (G7)
+     * Returns a request that a timer can repeat during the current transaction. It must not reach the connection's next
+     * user. The default completes empty if the session is known to be in auto-commit, and cannot tell a later
+     * transaction from the current one. (G7)
      */
     default Mono<Reply> whileInTransaction(Sql statement) {
         return Mono.defer(() -> state() == State.AUTO_COMMIT ? Mono.empty() : send(statement));
     }
 
-    /** Sends statements without parameters until one fails, and emits the last reply. */
+    /**
+     * Sends statements without parameters until one fails, and emits the last reply. Vert.x sends them as one SQL
+     * string, with one reply.
+     */
     Mono<Reply> sendAll(List<String> statements);
 
     /** Returns which SQL this driver can send with parameters on PostgreSQL, without an additional round trip. */
@@ -67,7 +72,10 @@ public interface SqlSession<C> extends PhysicalConnection {
     /** Returns whether the connection is still open. Only JDBC may send a ping for that, after an idle period. */
     Mono<Boolean> isConnected();
 
-    /** Returns whether the session is gone, after an error that the dialect takes for the loss of its connection. */
+    /**
+     * Returns whether the session is gone, after an error that the dialect takes for the loss of its connection. The
+     * default trusts that error, and emits true.
+     */
     default Mono<Boolean> hasEnded() {
         return Mono.just(true);
     }

@@ -3,24 +3,25 @@ package io.reactivelock.fencing.internal.text;
 /**
  * The effect that one SQL statement of an application can have. The dialects derive it from the SQL, and
  * {@link UserStatement} combines the kinds of several statements. The first six are ordered from the weakest effect to
- * the strongest. Inside a transaction, a kind only saves work, because each commit is checked regardless.
+ * the strongest. Inside a transaction, mistaking a write for a read is safe, because the commit is checked regardless.
  */
 public enum StatementKind {
     /** A statement that reads no table and writes nothing, so it may precede the snapshot of its transaction. */
     SETTING,
 
-    /** A query that shows no sign of a write. */
+    /** A query that shows no sign of a write, or another statement that joins the transaction, such as SAVEPOINT. */
     READ,
 
     /** A query that locks rows, or calls a function that may write. */
     QUERY,
 
+    /** A write that stays within its transaction. On PostgreSQL, this includes most DDL and any unknown statement. */
     WRITE,
 
-    /** Maintenance, such as VACUUM, that the server rejects inside a transaction. */
+    /** Maintenance, such as VACUUM, that PostgreSQL may reject inside a transaction. */
     MAINTENANCE,
 
-    /** A write that may commit by itself, such as the call of a procedure. */
+    /** A write that may commit by itself, such as a procedure call, or on MySQL DDL and any unknown statement. */
     PROCEDURE,
 
     /** A setting for the isolation level or the access mode of the transaction. */
@@ -36,7 +37,9 @@ public enum StatementKind {
     SERIES,
 
     BEGIN,
+    /** A commit, or PostgreSQL's PREPARE TRANSACTION. */
     COMMIT,
+    /** A rollback of the whole transaction. A rollback to a savepoint is a {@link #SETTING}. */
     ROLLBACK,
     AUTO_COMMIT_ON,
     AUTO_COMMIT_OFF,

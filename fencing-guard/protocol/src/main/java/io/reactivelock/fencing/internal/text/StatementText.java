@@ -27,9 +27,9 @@ public final class StatementText {
     private static final Pattern ROW_LOCK = Pattern.compile("\\b(?:update|share)\\b", FLAGS);
 
     /**
-     * Finds a call of a function that may write: a parenthesis after anything but a keyword, an operator or a
-     * well-known function. {@code pg_advisory_unlock} is exempt, because a stale holder would otherwise leave its lock
-     * on a pooled connection.
+     * Finds a call of a function that may write: a parenthesis after a qualified name, or after any word but the listed
+     * keywords and functions. {@code pg_advisory_unlock} is exempt, because a stale holder would otherwise leave its
+     * lock on a pooled connection.
      */
     private static final Pattern CALL = Pattern.compile(
             "(?:\\.\\s*+\\w*+|(?<![\\w$])(?!(?:select|from|join|on|where|and|or|not|in|exists|any|all|as|by|over|using"
@@ -50,7 +50,7 @@ public final class StatementText {
 
     private StatementText() {}
 
-    /** Returns the first word in lower case, or an empty string if there is none. */
+    /** Returns the first word in lower case, or an empty string if {@link #VERB} finds none. */
     public static String verb(String sql) {
         Matcher start = VERB.matcher(sql);
         return start.lookingAt() ? start.group(1).toLowerCase(Locale.ROOT) : "";
@@ -63,7 +63,10 @@ public final class StatementText {
                 && rest.matcher(sql).region(start.end(), sql.length()).lookingAt();
     }
 
-    /** Returns whether a SQL string obviously commits or rolls back. */
+    /**
+     * Returns whether a SQL string starts with a commit or a full rollback, or ends with a plain COMMIT. It misses
+     * other forms, such as a COMMIT between two statements.
+     */
     public static boolean endsTransaction(String sql) {
         return switch (verb(sql)) {
             case "" -> false;
@@ -96,8 +99,8 @@ public final class StatementText {
     }
 
     /**
-     * Qualifies each of the guard's names with a schema. Literals stay unchanged, because they are blank in
-     * {@code code}.
+     * Qualifies the guard's names that {@link #GUARD_NAME} finds with an already quoted schema. Literals stay
+     * unchanged, because they are blank in {@code code}.
      */
     public static String qualified(String sql, String code, String schema) {
         int at = code.indexOf(GUARD_PREFIX);

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * A summary of what an application's SQL string or batch can do to its transaction. {@code Dialect.read} builds it, and
  * fenced connections use it to choose the guard's steps before and after the request. Immutable.
  *
- * @param weight the strongest kind of its statements, from {@code SETTING} to {@code PROCEDURE}
+ * @param weight its strongest kind from {@code SETTING} to {@code PROCEDURE}; other kinds count as {@code SETTING}
  * @param kinds the kinds of all its statements
  * @param boundary its last {@code BEGIN}, {@code COMMIT} or {@code ROLLBACK}, if it has one
  * @param hasOpenWork whether a statement that may write has no commit or rollback after it
@@ -31,7 +31,7 @@ public record UserStatement(
         boolean isSeveral,
         @Nullable Boolean setsRepeatableRead) {
 
-    /** An empty batch, or a request that has no effect on a transaction, such as a new timeout. */
+    /** No statement yet, or a request that has no effect on a transaction, such as a new timeout. */
     public static final UserStatement NONE =
             new UserStatement(StatementKind.SETTING, Set.of(), null, false, false, false, false, false, null);
 
@@ -97,7 +97,7 @@ public record UserStatement(
         return kinds.contains(kind);
     }
 
-    /** Returns whether all statements are of one kind. */
+    /** Returns whether this is the only kind. The mark of a batch, {@code SERIES}, counts as another kind. */
     public boolean isOnly(StatementKind kind) {
         return kinds.size() == 1 && has(kind);
     }
@@ -107,7 +107,7 @@ public record UserStatement(
         return weight.compareTo(StatementKind.QUERY) >= 0;
     }
 
-    /** Returns whether one of the statements commits or rolls back. */
+    /** Returns whether one of the statements explicitly commits or rolls back. A procedure does not count. */
     public boolean ends() {
         return has(StatementKind.COMMIT) || has(StatementKind.ROLLBACK);
     }
@@ -127,7 +127,10 @@ public record UserStatement(
         return Boolean.TRUE.equals(autoCommit());
     }
 
-    /** Returns whether a transaction can end or begin with these statements. */
+    /**
+     * Returns whether these statements include a begin, a commit, a rollback or a {@code PROCEDURE}. A switch of
+     * auto-commit does not count.
+     */
     public boolean mayChangeTransaction() {
         return boundary != null || weight == StatementKind.PROCEDURE;
     }
@@ -137,7 +140,10 @@ public record UserStatement(
         return !mayWrite() && !has(StatementKind.BEGIN);
     }
 
-    /** Returns whether the entry check must precede these statements. Otherwise it can wait until the commit. */
+    /**
+     * Returns whether the entry check must precede these statements. Otherwise it can wait for a later statement or the
+     * commit. Even a read needs it, unless the transaction is declared read-only.
+     */
     public boolean needsEntry(boolean isReadOnly) {
         return weight.compareTo(isReadOnly ? StatementKind.WRITE : StatementKind.READ) >= 0;
     }

@@ -22,11 +22,13 @@ import reactor.core.publisher.Mono;
 /**
  * The invocation handler that wraps each publisher of a connection, statement, batch or result in a
  * {@link TrackedRequest}. The transaction's {@link RequestBarrier} can then wait for running requests, and reject late
- * ones. It runs on the caller's thread.
+ * ones. Only {@code getNotifications} is passed on untracked. Each wrapped object has its own handler, which runs on
+ * the caller's thread.
  *
- * <p>It backs the connection that a callback of {@code guard.write} receives, where it also rejects transaction
- * control, and the results of a {@link FencedR2dbcConnection}. Results need it because r2dbc-postgresql 1.1 sends a
- * parameterized statement only when its result is consumed (r2dbc-postgresql#427).
+ * <p>It backs the connection that a callback of {@code guard.write} receives, where it also rejects the methods for
+ * transaction control and ignores {@code close}, and the unbuffered results of a {@link FencedR2dbcConnection}. Results
+ * need it because r2dbc-postgresql 1.1 sends a parameterized statement only when its result is consumed
+ * (r2dbc-postgresql#427).
  */
 final class BarrierHandler extends Handle {
     private static final Set<String> TRANSACTION_METHODS =
@@ -117,6 +119,7 @@ final class BarrierHandler extends Handle {
     /**
      * Wraps the function of {@code Result.flatMap}, so that error segments reach the barrier. They cause no
      * {@code onError} signal, but on MySQL they can mean that the server has rolled back the application's transaction.
+     * On PostgreSQL and for {@link Origin#WORK}, the function stays unchanged.
      */
     @SuppressWarnings("unchecked") // Result.flatMap declares this type
     private Object reportingErrors(Function<?, ?> reader) {
@@ -210,8 +213,9 @@ final class BarrierHandler extends Handle {
     }
 
     /**
-     * Returns whether the target has several bindings on r2dbc-postgresql, which stops at the first unconsumed result.
-     * In version 1.1, a cancellation would clear a binding that is being sent, and so abort the transaction.
+     * Returns whether the target is a statement with several bindings on r2dbc-postgresql, which stops at the first
+     * unconsumed result. In version 1.1, a cancellation would clear a binding that is being sent, and so abort the
+     * transaction.
      */
     boolean isLazyBatch() {
         return isBatch && target instanceof Statement && !session.pool().isMySql();

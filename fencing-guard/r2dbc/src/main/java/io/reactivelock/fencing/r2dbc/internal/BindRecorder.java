@@ -38,6 +38,7 @@ public final class BindRecorder implements Statement {
     /** The values whose names the driver must resolve, because the guard has not counted the parameters. */
     private final List<Bind> named = new ArrayList<>(0);
 
+    /** Whether all values in {@link #binds} can be sent twice. An update with {@link #named} values is sent once. */
     private boolean isRepeatable = true;
 
     /** A user's value, which binds itself at the index that it has in the final statement. */

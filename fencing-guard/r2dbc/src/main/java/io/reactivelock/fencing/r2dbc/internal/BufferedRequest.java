@@ -30,10 +30,12 @@ import reactor.util.context.ContextView;
 /**
  * Executes a request that the guard must follow with a step of its own, usually the commit of an auto-commit write. It
  * buffers the results, runs that step, and only then emits them. The commit therefore does not depend on the
- * subscriber's demand, and the subscriber sees only committed writes. Large query results are the exception.
+ * subscriber's demand, and the subscriber sees only committed writes. Large query results are an exception, and so is
+ * SQL that leaves its own transaction open.
  *
  * <p>{@link FencedR2dbcConnection} creates one for each subscription. It holds the connection's queue until the step
- * has ended, and runs on the driver's threads. Any thread may cancel.
+ * has ended, and runs on the driver's threads. Any thread may cancel. An auto-commit write that was sent still commits
+ * after a cancel, unless a lease is lost and the guard can roll it back.
  *
  * <pre>
  * event                                      effect
@@ -133,7 +135,7 @@ final class BufferedRequest {
         this.subscriber = subscriber;
     }
 
-    /** Returns the results or values of the request at the head of the connection's queue. */
+    /** Returns a Flux that executes the request at the head of the queue, and emits its results or values. */
     static Flux<Object> run(
             TransactionController controller, QueuedRequest queued, UserRequest request, boolean isAutoCommit) {
         Supplier<UserRequest> retry =
@@ -209,8 +211,8 @@ final class BufferedRequest {
 
     /**
      * Returns whether to cancel a result that nobody reads, which closes its cursor. The MySQL drivers (1.4) would
-     * still read every row, and leak some. A procedure or script is read to its end, because the guard must see its
-     * errors.
+     * still read every row, and leak some. SQL that may begin or end a transaction, such as a procedure call, is read
+     * to its end, because the guard must see its errors.
      */
     private boolean shouldCancelCursor(PendingResult pending) {
         return pending.result.isDiscarded()
@@ -257,8 +259,9 @@ final class BufferedRequest {
     }
 
     /**
-     * Completes the publisher for an operator such as {@code single()}, which passes the result on only then. For a
-     * bound statement, r2dbc-postgresql also emits one result and completes before any row is read.
+     * Completes the publisher early if a streaming result has no reader yet, for an operator such as {@code single()},
+     * which passes the result on only then. For a bound statement, r2dbc-postgresql also emits one result and completes
+     * before any row is read.
      */
     private void completeIfUnread(BufferedResult result) {
         if (driver == DriverKind.POSTGRESQL && request.isBound() && !result.hasReader() && !result.isDiscarded()) {

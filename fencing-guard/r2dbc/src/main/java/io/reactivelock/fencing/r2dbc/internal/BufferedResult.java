@@ -29,9 +29,10 @@ final class BufferedResult {
     private volatile boolean isDiscarded;
     private volatile boolean hasRows;
 
-    /** The error that the driver has signalled, as opposed to one that it has emitted as a segment. */
+    /** The error that ends the result, from the driver or {@link #abort}, as opposed to an error segment. */
     private @Nullable Throwable terminalError;
 
+    /** The latest error, whether terminal or of a segment. It excludes that of {@link #failRows}. */
     private volatile @Nullable Throwable failure;
     private volatile @Nullable Throwable rowFailure;
 
@@ -43,7 +44,7 @@ final class BufferedResult {
         @Nullable
         Row row;
 
-        /** The error with which this segment ends every reader except {@code flatMap}. */
+        /** The error with which this segment ends every reader except {@code flatMap}, unless a filter drops it. */
         @Nullable
         Throwable error;
 
@@ -103,11 +104,15 @@ final class BufferedResult {
         return rowFailure;
     }
 
+    /** Returns whether a row or OUT parameters were ever buffered. */
     boolean hasRows() {
         return hasRows;
     }
 
-    /** Publishes the segments through the first row, and completes when it is consumed. Returns null without a row. */
+    /**
+     * Publishes the pending segments through the first row at once. The Mono completes when that row is consumed or
+     * discarded. If no row is pending, it publishes all segments and returns null.
+     */
     @Nullable
     Mono<Void> publishRow() {
         for (BufferedSegment first = pending.poll(); first != null; first = pending.poll()) {
@@ -169,15 +174,17 @@ final class BufferedResult {
         readerOutcome.tryEmitValue(end != SignalType.ON_ERROR);
     }
 
-    /** Emits after the reader has ended, and tells whether it has ended without an error. */
+    /** Emits false once the reader has failed, or true once it has completed or cancelled, or after a discard. */
     Mono<Boolean> whenRead() {
         return readerOutcome.asMono();
     }
 
+    /** Returns whether a reader has subscribed and has not cancelled. It may have finished already. */
     boolean hasReader() {
         return isClaimed.get() && !isDiscarded;
     }
 
+    /** Returns whether {@link #discard} has taken effect, or the reader has cancelled. */
     boolean isDiscarded() {
         return isDiscarded;
     }
