@@ -19,8 +19,8 @@ public interface ProbeSource<C> {
     Mono<SqlSession<C>> connectOutsidePool();
 
     /**
-     * Returns the application's pool, which is the same object for all guards and helpers, such as {@code Once}, that
-     * use it.
+     * Returns the key under which the guards and helpers of one pool, such as {@code Once}, share their limit of
+     * logins. It is the application's pool, or on R2DBC the factory that the pool wraps.
      */
     Object source();
 
@@ -28,6 +28,10 @@ public interface ProbeSource<C> {
     @Nullable
     String state(Throwable error);
 
-    /** Returns the vendor error code, which the MySQL dialect uses instead of the SQLSTATE. */
+    /**
+     * Returns the vendor error code, which the MySQL dialect uses instead of the SQLSTATE. It is
+     * {@code MySqlErrors.LOST} for a lost connection or reply, and {@code MySqlErrors.NONE} for an error from neither
+     * the database nor the network.
+     */
     int number(Throwable error);
 }

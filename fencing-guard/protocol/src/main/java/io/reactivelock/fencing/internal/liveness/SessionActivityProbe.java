@@ -18,9 +18,10 @@ import reactor.util.Loggers;
 
 /**
  * Queries the server over a second connection to find out whether silent calls are merely slow. If a session is active,
- * its {@code silenceLimit} starts again, and a failed query changes nothing. One connection serves the silent calls of
- * one detector. All detectors of a pool together log in at most once in ten seconds, to spare an overloaded server.
- * {@link DeadConnectionDetector} calls it at each tick. Thread-safe. (G13)
+ * its {@code silenceLimit} starts again, and a failed query changes nothing. Each detector has one instance, which
+ * opens a connection for each round of queries and releases it afterwards. All detectors of a pool together log in at
+ * most once in ten seconds, to spare an overloaded server. {@link DeadConnectionDetector} calls it at each tick.
+ * Thread-safe. (G13)
  */
 public final class SessionActivityProbe {
 
@@ -28,7 +29,9 @@ public final class SessionActivityProbe {
 
     private static final Duration LOGIN_INTERVAL = Duration.ofSeconds(10);
 
-    /** The time of the last login for each pool. The map is static, because several detectors can share a pool. */
+    /**
+     * The time of the last login attempt for each pool. The map is static, because several detectors can share a pool.
+     */
     private static final Map<Object, Long> LAST_LOGINS = new WeakHashMap<>();
 
     private final ProbeSource<?> pool;
@@ -40,7 +43,10 @@ public final class SessionActivityProbe {
         this.inspector = inspector;
     }
 
-    /** Connects if one of the silences is due for a probe, and then inspects the other long ones too. */
+    /**
+     * Starts a round in the background if a silent connection is due for a probe, and includes the other long silences.
+     * It does nothing while a round is running, or if the pool's last login is too recent.
+     */
     void probeIfDue(List<Silence> silences) {
         List<Silence> due = silences.stream()
                 .filter(one -> one.pendingCalls.connection() != null && !one.pendingCalls.isGivenUp())
@@ -75,6 +81,7 @@ public final class SessionActivityProbe {
         }
     }
 
+    /** Restarts the silence's limit and emits true if its session is active. It never emits false. */
     private Mono<Boolean> inspect(Probe probe, Silence silence) {
         if (silence.isOver()) {
             return Mono.empty();

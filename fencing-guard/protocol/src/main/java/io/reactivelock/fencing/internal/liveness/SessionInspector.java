@@ -14,7 +14,8 @@ import reactor.core.publisher.Mono;
 public interface SessionInspector {
 
     /**
-     * Emits whether the session of a silent connection is active. A session that waits for its client is not.
+     * Emits whether the session of a silent connection is active. A session that waits for its client is not. False
+     * also means that the server cannot tell, so it does not prove the connection dead.
      *
      * @param silentSeconds a lower bound of the time for which the connection has made no progress
      */

@@ -6,18 +6,25 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A period in which the pending calls of one connection make no progress, with the evidence on whether the connection
- * is dead. {@link DeadConnectionDetector} creates it, and discards it at any progress. Times are the detector's ticks
- * of one second. Thread-safe, because probes and socket readings report from other threads.
+ * is dead. {@link DeadConnectionDetector} creates it, and discards it at any progress. A wait for a pooled connection
+ * has one too, without a socket or probes. Times are the detector's ticks of one second. Thread-safe, because probes
+ * and socket readings report from other threads.
  */
 final class Silence {
 
     /** The length at which the detector enables TCP keep-alive and starts to read the socket's state. */
     private static final int LONG_TICKS = 5;
 
-    /** The longest time between two activity probes. It leaves time for a reply before the detector's warning. */
+    /**
+     * The upper bound of the interval after which an activity probe is due. It leaves time for a reply before the
+     * detector's warning.
+     */
     private static final int MAX_PROBE_INTERVAL = 45;
 
-    /** The limit after the loss of the lease, whose statement is being cancelled anyway. */
+    /**
+     * The cap on the limit after the loss of the lease, whose statement is being cancelled anyway. It also applies if
+     * no limit is configured.
+     */
     private static final int LIMIT_AFTER_LEASE_LOSS = 15;
 
     /** The number of unacknowledged TCP retransmissions that prove a connection dead. */
@@ -53,15 +60,18 @@ final class Silence {
                 : limit.plusSeconds(1).minusNanos(1).toSeconds();
     }
 
-    /** Returns the silence that begins now, or null if no call waits for the server. */
+    /**
+     * Returns the silence that begins now, or null if no call waits for the server, the application holds one up, or
+     * the calls were given up. The limit is rounded up to whole seconds, and zero means none.
+     */
     static @Nullable Silence of(PendingCalls pendingCalls, Duration limit) {
         PendingCalls.Snapshot now = pendingCalls.snapshot();
         return now.needsServer() ? new Silence(pendingCalls, now, limit) : null;
     }
 
     /**
-     * Returns whether the calls have progressed. Only a tick may call it, because each call samples the socket's
-     * traffic.
+     * Returns whether the calls have progressed or stopped waiting, and records that for {@link #isOver}. Only a tick
+     * may call it, because each call samples the socket's traffic.
      */
     boolean hasEnded() {
         isOver = !pendingCalls.snapshot().equals(start);
@@ -73,7 +83,10 @@ final class Silence {
         return isOver;
     }
 
-    /** Lets one tick pass. The loss of the lease starts the limit again, so that the server can still be asked. */
+    /**
+     * Lets one tick pass, and enables TCP keep-alive when the silence becomes long. The loss of the lease starts the
+     * limit again, so that the server can still be asked.
+     */
     void tick() {
         boolean isLostNow = pendingCalls.isLeaseLost();
         boolean hasBecomeLong;
@@ -113,7 +126,8 @@ final class Silence {
     }
 
     /**
-     * Returns whether the limit has passed. The first tick can come right after a call starts, so it does not count.
+     * Returns whether the limit has passed since the start of the silence, the last reported activity, or the loss of
+     * the lease, whichever came last. The first tick can come right after a call starts, so it does not count.
      */
     synchronized boolean isAtLimit() {
         return sinceActivity > effectiveLimit();
@@ -153,7 +167,10 @@ final class Silence {
         return isDead;
     }
 
-    /** Fails the calls and returns true, unless a call has ended or the last tick has seen progress. */
+    /**
+     * Fails the calls by resetting their connection, or by ending the wait for one. Returns false instead if that has
+     * already happened, a call has ended, or the last tick has seen progress.
+     */
     boolean giveUp() {
         return !isOver && pendingCalls.giveUp(start);
     }

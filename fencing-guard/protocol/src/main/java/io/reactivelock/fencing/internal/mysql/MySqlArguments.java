@@ -12,7 +12,7 @@ import java.util.Objects;
 
 /**
  * Validates the names and tokens that users pass to the guard, and encodes them as SQL parameters. The classes that
- * build MySQL statements call it on the user's thread, so invalid input throws before anything is sent.
+ * build MySQL statements call it, so invalid input throws before its statement is sent.
  */
 final class MySqlArguments {
     private static final int MAX_LENGTH = 512;
@@ -36,7 +36,7 @@ final class MySqlArguments {
         Checks.validUnicode(description, name);
     }
 
-    /** Encodes a string as a parameter for {@code UNHEX(?)}. */
+    /** Encodes a string as hexadecimal UTF-8 for {@code UNHEX(?)}, without validating it. */
     static String hex(String text) {
         return HexFormat.of().formatHex(text.getBytes(UTF_8));
     }
@@ -66,7 +66,10 @@ final class MySqlArguments {
         }
     }
 
-    /** Returns the holder to send. A token from another source can have the holder of a fenced-off row. (O4) */
+    /**
+     * Returns the holder in hexadecimal. It replaces the zero holder, which a token from another source can have, so
+     * that the token never matches a fenced-off row. (O4)
+     */
     static String holder(FencingToken token) {
         return token.holder().equals(FencingGuard.NOBODY)
                 ? PRESENTED_NOBODY

@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
 /**
  * Decides whether to commit (COMMIT), roll back and release the named locks (LEAVE), or keep the transaction open
  * (STAY) after an application's statement. The guard turns auto-commit off so that it can check each commit, and this
- * decision gives the result that the plain driver would have in auto-commit mode.
+ * decision imitates the plain driver's auto-commit mode as far as the guard can tell. The caller executes the step.
  *
  * <p>A <em>hidden</em> transaction is one that the guard opened while the application believes it is in auto-commit
  * mode. The SQL decides for a successful statement without a procedure. Otherwise the server's state usually does:
@@ -28,7 +28,8 @@ import reactor.core.publisher.Mono;
  * another, of either kind       failed                       LEAVE, with a warning       STAY, with a warning
  * }</pre>
  *
- * <p>An instance serves one connection, whose statements run one at a time. {@link MySqlTransactionFence} calls it.
+ * <p>Each {@link MySqlTransactionFence} owns one instance, which thus serves one transaction or auto-commit statement.
+ * Its calls never overlap.
  */
 final class MySqlAutoCommitEmulation {
     private final MonitoredSession<?> session;
@@ -36,7 +37,7 @@ final class MySqlAutoCommitEmulation {
     private final MySqlAutoCommitLog warnings;
     private final String description;
 
-    /** The session's counters before the latest statement that could end the transaction. */
+    /** The session's counters as last read ahead of a statement, or zeros if no statement has needed them. */
     private volatile MySqlTransactionCounts before = new MySqlTransactionCounts(0, 0, 0);
 
     MySqlAutoCommitEmulation(
@@ -86,9 +87,9 @@ final class MySqlAutoCommitEmulation {
     }
 
     /**
-     * Decides after plain writes in a hidden transaction. The writes before a failure are committed, as in auto-commit
-     * mode. But a deadlock also undoes earlier statements whose counts the driver reports, and the driver may have sent
-     * more since. The call then fails, and nothing is committed.
+     * Decides after writes without a procedure or transaction control, in a hidden transaction. The writes before a
+     * failure are committed, as in auto-commit mode. But a deadlock also undoes earlier statements whose counts the
+     * driver reports, and the driver may have sent more since. The call then fails, and nothing is committed.
      */
     Mono<AfterStatement> afterPlainWrites(UserStatement statement, boolean hasFailed) {
         return hasFailed && statement.isSeveral()
@@ -121,7 +122,11 @@ final class MySqlAutoCommitEmulation {
         return statement.weight() == StatementKind.PROCEDURE ? null : AfterStatement.COMMIT;
     }
 
-    /** Decides from the transaction that the server reports as open, according to the table in the class comment. */
+    /**
+     * Decides from the transaction that the server reports as open, according to the table in the class comment. If a
+     * writing batch has failed after its hidden transaction ended, it signals an unknown outcome instead. It also warns
+     * if a procedure in a hidden transaction has sent more ROLLBACKs than BEGINs.
+     */
     Mono<AfterStatement> decideFromServer(
             OpenTransaction open, UserStatement statement, boolean hasFailed, boolean isHidden) {
         if (open == OpenTransaction.SAME) {

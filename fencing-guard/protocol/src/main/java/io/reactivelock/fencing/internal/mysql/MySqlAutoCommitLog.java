@@ -11,7 +11,9 @@ import reactor.util.Loggers;
 final class MySqlAutoCommitLog {
     private final Set<String> reasons = ConcurrentHashMap.newKeySet();
 
-    /** Warns that statements in auto-commit run inside a transaction of the guard. */
+    /**
+     * Warns, once for each reason, that procedures and scripts in auto-commit run inside a transaction of the guard.
+     */
     void hidden(String reason) {
         if (reasons.add(reason)) {
             warn("Procedures and scripts under a lock run inside a transaction of the guard, because " + reason

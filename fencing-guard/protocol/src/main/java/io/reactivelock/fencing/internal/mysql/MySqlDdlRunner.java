@@ -18,8 +18,8 @@ import reactor.core.publisher.Mono;
  * Runs the guard's DDL for {@link MySqlFences}: its schema, the triggers of enforced tables, and the columns of row
  * fences. Each call borrows its own connection. Thread-safe.
  *
- * <p>MySQL commits each DDL statement, so a call that stops halfway cannot be undone. A call therefore reads the
- * catalogue and sends only the missing statements, and a retry completes the rest.
+ * <p>MySQL commits each DDL statement, so a call that stops halfway cannot be undone. A call therefore derives its
+ * statements from the catalogue, so that a retry completes the rest.
  */
 final class MySqlDdlRunner {
     private final CallRunner<?> runner;
@@ -57,6 +57,10 @@ final class MySqlDdlRunner {
                         errors.isRejection(e) && MySqlSchema.required(existing).isEmpty());
     }
 
+    /**
+     * Fails if a required object is missing, or if another user's triggers are broken, which it tests with an UPDATE
+     * that it rolls back. A missing write privilege on the guard's tables only logs a warning.
+     */
     Mono<Void> verifySchema() {
         String description = "verifySchema";
         return runner.query(
@@ -109,6 +113,7 @@ final class MySqlDdlRunner {
         });
     }
 
+    /** Drops the guard's triggers from a table. It fails without the privilege for that, even if there are none. */
     Mono<Void> lift(String name) {
         MySqlTable table = MySqlTable.parse(name);
         String description = "lift on table " + excerpt(name);
@@ -161,7 +166,10 @@ final class MySqlDdlRunner {
                 .onErrorMap(e -> errors.translateGuardError(description, Stage.OPEN, e));
     }
 
-    /** Runs DDL statements in order, and ignores those that another instance has just run. */
+    /**
+     * Runs DDL statements in order, and ignores the errors for an object that already exists or is already dropped,
+     * because another instance may be running the same DDL.
+     */
     private Mono<Void> run(MonitoredSession<?> session, List<String> statements) {
         return Flux.fromIterable(statements)
                 .concatMap(sql -> session.send(sql).onErrorComplete(errors::isAlreadyDone))

@@ -19,7 +19,10 @@ final class MySqlDdlSettings {
 
     private MySqlDdlSettings() {}
 
-    /** Runs statements that may change these settings, and then restores them. Calls must not be nested. */
+    /**
+     * Runs statements that may change these settings, and restores them after success or failure. A cancel or a failed
+     * restore marks the connection for eviction instead. Calls must not be nested.
+     */
     static <T> Mono<T> restoring(MonitoredSession<?> session, Mono<T> statements) {
 
         return session.send(SAVE)

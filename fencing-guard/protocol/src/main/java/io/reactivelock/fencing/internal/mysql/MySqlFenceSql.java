@@ -24,7 +24,10 @@ final class MySqlFenceSql {
     /** The reply of a call that has committed. */
     static final String COMMITTED = "committed";
 
-    /** Commits the transaction of {@link #begin}, restores the session, and replies with {@link #COMMITTED}. */
+    /**
+     * Commits a guard transaction, such as that of {@link #begin}, restores the session, and replies with
+     * {@link #COMMITTED}.
+     */
     static final String COMMIT = "CALL fencing_guard_commit()";
 
     /**
@@ -33,7 +36,7 @@ final class MySqlFenceSql {
      */
     static final String UNLIMITED = "/*M! SET STATEMENT max_statement_time = 0 FOR */ ";
 
-    /** The reply of {@link #highestToken} on a replica. */
+    /** The reply of {@link #highestToken} on a read-only server, such as a replica. */
     static final String READ_ONLY = "read-only";
 
     /** Reads a fence as "token@holder". It uses SPACE(0), because MariaDB's EMPTY_STRING_IS_NULL reads '' as NULL. */
@@ -79,7 +82,9 @@ final class MySqlFenceSql {
     }
 
     /**
-     * Returns the call that checks a token in the caller's transaction. It has no rows.
+     * Returns the call that checks a token in the caller's transaction, and keeps the fence locked. A higher token
+     * passes and raises the fence. The reply has no rows. A rejection rolls the transaction back, and leaves a
+     * read-only one in its place.
      *
      * @param lease the time after which a later holder may terminate the idle transaction
      */
@@ -90,10 +95,10 @@ final class MySqlFenceSql {
     }
 
     /**
-     * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or else 0, and with
-     * the address of the session. End the transaction with {@link #COMMIT}. After an error, send {@link
-     * MySqlTransactionSql#ROLLBACK} and {@link MySqlTransactionSql#RESET}, unless the error reports that a transaction
-     * was already open.
+     * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or 0 if the operation
+     * is already stored, and with the address of the session. End the transaction with {@link #COMMIT}. After an error,
+     * send {@link MySqlTransactionSql#ROLLBACK} and {@link MySqlTransactionSql#RESET}, unless the error reports that a
+     * transaction was already open.
      *
      * @param operation the id of an operation that must run once, or null
      * @param lease the time after which a later holder may terminate the idle transaction
@@ -112,7 +117,7 @@ final class MySqlFenceSql {
     }
 
     /**
-     * Returns the shortcut for {@link #advance} and {@link #begin}, which must not be used in a cluster. It replies
+     * Returns the shortcut that combines {@link #advance} and {@link #begin}. Do not send it to a cluster. It replies
      * like {@code begin}, or with {@link #COMMITTED} if it has only advanced the fence.
      */
     Sql quickBegin(String resource, FencingToken token, Duration lease) {
@@ -143,7 +148,10 @@ final class MySqlFenceSql {
                 List.of(token.value(), holder(token), MySqlArguments.hex(resource)));
     }
 
-    /** Returns the call that rejects all tokens up to a value. It replies with {@link #COMMITTED} if a fence exists. */
+    /**
+     * Returns the call that rejects all tokens up to a value. It replies with {@link #COMMITTED} if a fence exists.
+     * Otherwise it replies with "missing", and changes nothing.
+     */
     FenceCall fenceOff(String resource, long upTo) {
         String name = MySqlArguments.name("resource", resource);
         MySqlArguments.requireToken("upTo", upTo);
@@ -156,7 +164,7 @@ final class MySqlFenceSql {
 
     /**
      * Returns the entry check of an application transaction. The comment of {@code fencing_guard_enter} lists the
-     * steps.
+     * comma-separated steps.
      *
      * @param due the resources whose fences it must advance first, which only an older schema needs
      */
@@ -206,7 +214,10 @@ final class MySqlFenceSql {
         return "CALL fencing_guard_quick_enter(" + lease(one) + ", " + isDue + entryArguments(steps);
     }
 
-    /** Returns the shortcut for a {@link #hold} that commits, for one lease outside a cluster. */
+    /**
+     * Returns the shortcut for a {@link #hold} that commits, for one lease outside a cluster. With {@code restarts}, an
+     * empty transaction follows the commit.
+     */
     String quickCommit(SortedMap<String, FencingToken> one, boolean restarts) {
         return "CALL fencing_guard_quick_commit(" + lease(one) + ", " + restarts + ", " + lockSeconds + ")";
     }
@@ -229,7 +240,10 @@ final class MySqlFenceSql {
                 .collect(Collectors.joining());
     }
 
-    /** Returns the query for a fence. It replies with {@link #READ_ONLY}, "token@holder", or an empty string. */
+    /**
+     * Returns the query for a fence. It replies with {@link #READ_ONLY}, "token@holder", or an empty string if the
+     * resource has no fence.
+     */
     static FenceCall highestToken(String resource) {
         String name = MySqlArguments.name("resource", resource);
         return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(name));

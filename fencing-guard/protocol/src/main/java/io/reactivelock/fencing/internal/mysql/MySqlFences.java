@@ -93,7 +93,8 @@ final class MySqlFences implements Fences {
     }
 
     /**
-     * Advances several fences in name order, with one commit each. A cancel takes effect after the running statement.
+     * Advances several fences in name order, with one commit each, so a failure leaves the earlier ones advanced. A
+     * cancel takes effect after the running statement.
      */
     @Override
     public Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress) {
@@ -147,6 +148,7 @@ final class MySqlFences implements Fences {
         return updates.advance(new MySqlRowFence("advance of", rows, key, token));
     }
 
+    /** Rejects all tokens up to a value. The call emits false, and changes nothing, if the resource has no fence. */
     @Override
     public Call<Boolean> fenceOff(String resource, long upTo) {
         FenceCall call = fence.fenceOff(resource, upTo);
@@ -159,7 +161,10 @@ final class MySqlFences implements Fences {
                                 .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }
 
-    /** Reads a fence. On a read-only server it fails and evicts the connection, as a write does. (E18) */
+    /**
+     * Emits a fence as "token@holder", or an empty string if there is none. On a read-only server it fails and evicts
+     * the connection, as a write does. (E18)
+     */
     @Override
     public Mono<String> highestToken(String resource) {
         FenceCall call = MySqlFenceSql.highestToken(resource);
@@ -199,7 +204,10 @@ final class MySqlFences implements Fences {
                 .then();
     }
 
-    /** Returns the begin and commit of a transaction that checks the token first, and keeps the fence locked. */
+    /**
+     * Returns the begin and commit of a transaction that checks the token first, and keeps the fence locked. With a
+     * non-null {@code operation}, the begin stores that ID, and skips the work if it is already stored.
+     */
     @Override
     public GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation) {
         String description = MySqlFenceSql.describeWrite(resource, token, operation);
@@ -241,7 +249,10 @@ final class MySqlFences implements Fences {
                         .onErrorMap(e -> errors.translateGuardError(description, Stage.OPEN, e)));
     }
 
-    /** Returns a write that first advances the fence. If that advance commits separately, a normal begin follows. */
+    /**
+     * Returns a write that first advances the fence. The advance usually shares the work's transaction, and is then
+     * rolled back with it. If the server replies that it has only advanced, a normal begin follows.
+     */
     @Override
     public GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
         GuardTransaction.Plan write = write(resource, token, null);
@@ -299,12 +310,16 @@ final class MySqlFences implements Fences {
         return updates.update(new MySqlRowFence("update of", rows, key, token), sql);
     }
 
-    /** Returns the remaining lease time. After it, the next holder may terminate this session if it is idle. (E13) */
+    /**
+     * Returns the time after which the next holder may terminate this session if it is idle. That is the remaining
+     * lease time, raised to one second and capped at {@code idleInTransactionTimeout}. For an unknown lease, it is that
+     * timeout. (E13)
+     */
     private Duration lease(ContextView context, FencingToken token) {
         return KeepAlive.of(leases, context, List.of(token), runner.options()).limit(runner.options());
     }
 
-    /** Sorts by name, so that all callers lock the fences in the same order. (E15) */
+    /** Validates the tokens and sorts them by name, so that all callers lock the fences in the same order. (E15) */
     private static SortedMap<String, FencingToken> inOrder(Map<String, FencingToken> tokens) {
         if (tokens.isEmpty()) {
             throw new IllegalArgumentException("tokens must not be empty");

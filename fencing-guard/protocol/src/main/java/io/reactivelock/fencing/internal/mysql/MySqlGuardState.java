@@ -38,7 +38,10 @@ record MySqlGuardState(
                 GuardObservation.of(runner.options()));
     }
 
-    /** Reports the terminated sessions that a procedure lists in its second column, as "resource:session". */
+    /**
+     * Notifies the guard's observer of the sessions that a procedure has terminated. The reply's second column, if
+     * present, lists them as "resource:session", with the resource in hexadecimal.
+     */
     void reportTerminated(Reply reply) {
         for (List<@Nullable Object> row : reply.rows()) {
             Matcher ended = ENDED.matcher(row.size() > 1 ? String.valueOf(row.get(1)) : "");

@@ -20,16 +20,18 @@ record MySqlInspector(MySqlErrors errors) implements SessionInspector {
 
     /**
      * The start of a condition for a session that is executing a statement. A killed session does not count, because
-     * the guard's own cancel would otherwise keep a dead connection open.
+     * the guard's own cancel would otherwise keep a dead connection open. Neither does one that is sending to its
+     * client or receiving from it.
      */
     private static final String WORKING = "EXISTS (SELECT 1 FROM information_schema.processlist"
             + " WHERE id <> CONNECTION_ID() AND command NOT IN ('Sleep', 'Killed') AND COALESCE(state, '') NOT IN"
             + " ('Sending to client', 'Writing to net', 'Receiving from client', 'Reading from net') AND ";
 
     /**
-     * Returns WORKING, UNKNOWN or UNLISTED. The arguments are a session ID, a condition that this ID is valid on this
-     * server, and a minimum running time in seconds. Without a valid ID, any statement of this user that has run that
-     * long counts. The parentheses keep a proxy from routing the query to a replica.
+     * Returns WORKING, UNLISTED if the process list lacks a valid ID, or else UNKNOWN, which counts as inactive. The
+     * arguments are a session ID, a condition that this ID is valid on this server, and a minimum running time in
+     * seconds. Without a valid ID, any statement of this user that has run that long counts. The parentheses keep a
+     * proxy from routing the query to a replica.
      */
     private static final String ACTIVITY = "(SELECT CASE WHEN NOT (%2$s)"
             + " THEN IF(" + WORKING + "user = SUBSTRING_INDEX(USER(), '@', 1) AND time >= %3$d), 'WORKING', 'UNKNOWN')"
@@ -56,7 +58,10 @@ record MySqlInspector(MySqlErrors errors) implements SessionInspector {
                 .flatMap(seen -> seen.equals("UNLISTED") ? exists(other, id) : Mono.just(seen.equals("WORKING")));
     }
 
-    /** Emits whether an unlisted session exists, in which case it is running another user's stored program. */
+    /**
+     * Emits whether an unlisted session exists, in which case it is assumed to be running another user's stored
+     * program. Any error outside {@link #EXISTS} gives false.
+     */
     private Mono<Boolean> exists(Probe other, long id) {
         return other.errorOf("EXPLAIN FOR CONNECTION " + id, errors::isRejection)
                 .map(EXISTS::contains)

@@ -15,11 +15,13 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /**
- * Calls the stored procedures that check the leases of one application connection, and chooses among those that the
- * schema has. {@link MySqlTransactionFence} decides when to call, and keeps the state. Immutable.
+ * Calls the stored procedures that check the leases of one transaction, and chooses among those that the schema has.
+ * Each {@link MySqlTransactionFence} owns one instance, decides when to call, and keeps the state. Immutable.
  *
- * <p>{@code enter} is the entry check: it takes a named lock by which the next holder finds the session. The
- * {@code hold} methods are commit checks: they verify the tokens, and keep the fences from advancing.
+ * <p>{@code enter} is the entry check: for each lease it takes a named lock, if one is available, by which the next
+ * holder finds the session. The {@code hold} methods are commit checks: they verify the tokens, and keep the fences
+ * from advancing. Only {@code enter} translates its procedure's errors; pass the others to one of the {@code translate}
+ * methods.
  */
 record MySqlLeaseChecker(
         MonitoredSession<?> monitored,
@@ -60,7 +62,10 @@ record MySqlLeaseChecker(
                 .then();
     }
 
-    /** Calls {@code fencing_guard_hold}, whose comment lists the purposes. */
+    /**
+     * Calls {@code fencing_guard_hold}, whose comment lists the purposes. The purposes "commit" and "restart" also
+     * commit. With those and with "check", a read-only transaction passes even with a stale token.
+     */
     Mono<Reply> hold(String purpose) {
         return settings()
                 .flatMap(settings ->
@@ -96,7 +101,10 @@ record MySqlLeaseChecker(
         return shared.fallback().send(monitored, () -> monitored.sendWithoutTimeout(call), () -> hold("statement"));
     }
 
-    /** Checks the leases, and returns the session to auto-commit. Emits false if the schema lacks that procedure. */
+    /**
+     * Checks the leases, and returns the session to auto-commit. Emits false if {@code fencing_guard_hold_2} is
+     * unavailable: the leases are then checked too, but the check's transaction stays open and auto-commit stays off.
+     */
     Mono<Boolean> holdInAutoCommit() {
         String call = shared.sql().holdStatement(tokens, "alone", false);
         Supplier<Mono<Boolean>> current =
@@ -128,14 +136,20 @@ record MySqlLeaseChecker(
         });
     }
 
-    /** Calls {@code fencing_guard_after_statement} after a statement that ran in real auto-commit mode. */
+    /**
+     * Calls {@code fencing_guard_after_statement} without a fallback, and emits the open transaction. If there is none,
+     * the procedure fails if a fence has changed, and otherwise releases the named locks and restores the session.
+     */
     Mono<OpenTransaction> afterAutoCommit() {
         return monitored
                 .withRow(monitored.sendWithoutTimeout(shared.sql().afterStatement(tokens)))
                 .map(reply -> OpenTransaction.valueOf(reply.text().toUpperCase(Locale.ROOT)));
     }
 
-    /** Emits the open transaction after a statement that began inside one. An older schema reports NONE as OTHER. */
+    /**
+     * Emits the open transaction after a statement that began inside one. It has the side effects of
+     * {@link #afterAutoCommit}, except on an older schema, which only tests the savepoint and reports NONE as OTHER.
+     */
     Mono<OpenTransaction> afterStatement() {
         Supplier<Mono<OpenTransaction>> older =
                 () -> hasSavepoint().map(has -> has ? OpenTransaction.SAME : OpenTransaction.OTHER);
@@ -151,8 +165,8 @@ record MySqlLeaseChecker(
     }
 
     /**
-     * Checks the leases and commits; with {@code restarts}, an empty transaction follows. A cluster cannot use the
-     * shortcut, because it only locks the fence, which other nodes would not see. (E16)
+     * Checks the leases, commits, and releases the named locks; with {@code restarts}, an empty transaction follows. A
+     * cluster cannot use the shortcut, because it only locks the fence, which other nodes would not see. (E16)
      */
     Mono<Reply> commit(boolean restarts) {
         Supplier<Mono<Reply>> quick =

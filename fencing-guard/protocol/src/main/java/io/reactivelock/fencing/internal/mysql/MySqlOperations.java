@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Stores operation IDs and results in {@code fencing_guard_operation}, so that {@code Once} and idempotent requests run
- * their work only once. Stateless.
+ * Stores operation IDs and results in {@code fencing_guard_operation}, so that the work of {@code Once} and of
+ * idempotent requests commits at most once while its ID is stored. Stateless.
  *
  * <p>An attempt inserts its ID in the transaction of its work, so both commit or neither does. The primary key makes a
  * second insert wait for that transaction, and a duplicate key therefore proves that the work has committed.
@@ -41,7 +41,10 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
     private static final String RESULT =
             "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " LOCK IN SHARE MODE";
 
-    /** Reads a result unless its operation is running. Without the lock, READ UNCOMMITTED could show it too early. */
+    /**
+     * Reads a result unless its row is locked, as by a running attempt or another lookup. Without the lock, READ
+     * UNCOMMITTED could show it too early.
+     */
     private static final String LOOK_UP =
             "SELECT HEX(result) FROM fencing_guard_operation" + OF_ID + " FOR UPDATE SKIP LOCKED";
 
@@ -83,6 +86,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
             return started(session, dialect.open(transaction, description, level, key, maxWait, insert(session)));
         }
 
+        /** Inserts the ID, or emits false if it is stored. It waits up to {@code maxWait} for a running attempt. */
         private Mono<Boolean> insert(MonitoredSession<?> session) {
             return MySqlWaits.pipelined(session, maxWait, session.send(new Sql(INSERT, key, false)))
                     .thenReturn(true)
@@ -140,6 +144,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
             return store(transaction.monitored(), result, maxResult);
         }
 
+        /** Emits the stored result, or nothing if the ID is unknown, has no result, or its row is locked. */
         @Override
         public Mono<String> lookUp(MonitoredSession<?> session) {
             return session.send(new Sql(LOOK_UP, key, false))
@@ -158,6 +163,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
         return PostgresFence.MAX_RESULT;
     }
 
+    /** Deletes up to {@code most} old IDs of a consumer, or of all consumers for null, and emits their number. */
     @Override
     public Mono<Long> forget(@Nullable String consumer, Duration age, int most) {
         // The consumer is a literal, so that the driver does not need to prepare the statement.
@@ -172,8 +178,9 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
     }
 
     /**
-     * Tells whether this attempt lost a deadlock to another. When a first attempt rolls back, each waiting insert
-     * inherits a gap lock. They block each other, and the server rolls back all but one.
+     * Tells whether the error is a deadlock, which suggests a lost race with another attempt. When a first attempt
+     * rolls back, each waiting insert inherits a gap lock. They block each other, and the server rolls back all but
+     * one.
      */
     @Override
     public boolean isOvertaken(Throwable error) {

@@ -36,8 +36,8 @@ record MySqlPrivileges(MySqlErrors errors) {
                     "the cleaning of old operation ids"));
 
     /**
-     * Lists routines that run as another user, unless the guard terminates sessions as an administrator. Inside such a
-     * routine a session counts as that user's, so the next holder may not kill it.
+     * Lists up to five routines that run as another user, unless the guard terminates sessions as an administrator.
+     * Inside such a routine a session counts as that user's, so the next holder can lack the privilege to kill it.
      */
     private static final String OF_OTHER_USERS = "SELECT CONVERT(ROUTINE_NAME USING utf8mb4)"
             + " FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = DATABASE() AND SECURITY_TYPE = 'DEFINER'"
@@ -45,14 +45,19 @@ record MySqlPrivileges(MySqlErrors errors) {
             + " AND NOT EXISTS (SELECT 1 FROM information_schema.ROUTINES WHERE ROUTINE_SCHEMA = DATABASE()"
             + " AND ROUTINE_NAME = 'fencing_guard_end_entry' AND SECURITY_TYPE = 'DEFINER') ORDER BY 1 LIMIT 5";
 
-    /** Logs all warnings, given the result of {@link MySqlSchema#EXISTING}. */
+    /**
+     * Logs all warnings, given the result of {@link MySqlSchema#EXISTING}. It omits the one about other users' routines
+     * if session termination is disabled.
+     */
     Mono<Void> warn(MonitoredSession<?> session, List<String> existing) {
         return Flux.fromIterable(ON_TABLES)
                 .concatMap(privilege -> probe(session, privilege))
                 .then(existing.contains(MySqlSchema.SWITCH) ? Mono.empty() : warnOfDefiners(session));
     }
 
-    /** Tests a privilege with PREPARE, which checks it without running the statement. */
+    /**
+     * Tests a privilege with PREPARE, which checks it without running the statement. A rejection only logs a warning.
+     */
     private Mono<Void> probe(MonitoredSession<?> session, Privilege privilege) {
         return session.send("PREPARE reactive_lock_probe FROM '" + privilege.statement() + "'")
                 .then(session.send("DEALLOCATE PREPARE reactive_lock_probe"))

@@ -12,11 +12,11 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Caches whether any enforced table has the triggers of release 2026-12-29, which a client of that release restores
- * whenever it calls {@code enforce}. All connections of a guard share one instance. Thread-safe.
+ * Caches whether an enforced table that this user can see has the triggers of release 2026-12-29, which a client of
+ * that release restores whenever it calls {@code enforce}. All connections of a guard share one instance. Thread-safe.
  *
  * <p>Those triggers accept a write only after a check that has written the fence row, so {@link MySqlTransactionFence}
- * sends that extra check first. An outdated cache is safe: the trigger then rejects the write.
+ * sends that extra check first. An outdated cache is safe: it costs a needless check, or the trigger rejects the write.
  */
 final class MySqlReleasedTriggers {
     private static final Logger LOG = Loggers.getLogger(MySqlReleasedTriggers.class);
@@ -32,14 +32,17 @@ final class MySqlReleasedTriggers {
         this.runner = runner;
     }
 
-    /** Tells whether a statement may need the extra check. */
+    /**
+     * Tells whether a statement may need the extra check. It sends no query, and assumes such triggers while the cache
+     * is empty.
+     */
     boolean needExtraCheck(UserStatement statement, boolean hasWrittenFenceRow) {
         return statement.weight() == StatementKind.WRITE && !hasWrittenFenceRow && !Boolean.FALSE.equals(exist);
     }
 
     /**
-     * Emits whether such triggers exist. It queries the database on the first call, and again after {@link
-     * #invalidate}.
+     * Emits whether such triggers exist. It queries the database only while the cache is empty, and then logs a warning
+     * if it finds any.
      *
      * @param keepsSnapshot whether further statements can follow in the session's transaction
      */
@@ -61,7 +64,8 @@ final class MySqlReleasedTriggers {
 
     /**
      * Lists the affected tables. MySQL's catalogue uses InnoDB, so the query would create the application's snapshot
-     * too early. With {@code keepsSnapshot}, it therefore tries a second connection first.
+     * too early. With {@code keepsSnapshot}, it therefore tries a second connection first, and uses the session itself
+     * after an error or a timeout.
      */
     private Mono<Reply> queryTables(MonitoredSession<?> session, boolean keepsSnapshot) {
         Mono<Reply> onOwn = Mono.defer(() -> session.sendWithoutTimeout(MySqlTriggers.RELEASED));
@@ -72,6 +76,7 @@ final class MySqlReleasedTriggers {
                 : onOwn;
     }
 
+    /** Empties the cache, which never expires. The guard calls it after {@code enforce} and a trigger's rejection. */
     void invalidate() {
         exist = null;
     }

@@ -44,7 +44,10 @@ final class MySqlRowFence {
         this.own = List.of(token.value(), holder(token));
     }
 
-    /** Returns the statements that add the missing columns, given the reply of {@link MySqlTable#columns}. */
+    /**
+     * Returns the statements that add the missing columns, given the reply of {@link MySqlTable#columns}. It throws if
+     * that reply is empty, as for a table that is missing or does not use InnoDB.
+     */
     static List<String> addColumns(String description, MySqlTable table, List<String> columns) {
         table.requireInnoDb(description, columns);
         return Stream.of("fence BIGINT", "fence_holder BINARY(16)")
@@ -58,7 +61,10 @@ final class MySqlRowFence {
         return description;
     }
 
-    /** Returns the call that advances the rows. Send it in a transaction, followed by {@link #state}. */
+    /**
+     * Returns the call that advances those rows of the key that have a lower token or none. Send it in a transaction,
+     * followed by {@link #state}.
+     */
     FenceCall advance() {
         return call(
                 "UPDATE " + table.sql() + " SET fence = ?, fence_holder = UNHEX(?) WHERE " + hasKey
@@ -88,7 +94,8 @@ final class MySqlRowFence {
     }
 
     /**
-     * Throws unless all rows of the key have this token and holder.
+     * Throws unless all rows of the key have this token and holder. The token is stale if a row has a higher one, or
+     * the same one with another holder. The other failures are permanent guard exceptions.
      *
      * @param needsRows whether a key without rows is an error
      */

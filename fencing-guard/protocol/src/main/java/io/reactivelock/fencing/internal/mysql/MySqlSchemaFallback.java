@@ -14,9 +14,10 @@ import reactor.util.Loggers;
 
 /**
  * Falls back to the procedures of release 2026-12-31 while the current ones are missing or not granted, because an
- * application can be deployed before its migration runs. It warns, and tries the current procedures again once a
- * minute. If an administrator has disabled session termination, the call fails instead, because the older procedures
- * ignore that setting. All connections of a guard share one instance. Thread-safe.
+ * application can be deployed before its migration runs. One missing procedure switches all calls, with one warning,
+ * and a call after a minute tries the current procedure again. A call that finds its procedure missing fails instead if
+ * an administrator has disabled session termination, because the older procedures ignore that setting. Calls within
+ * that minute do not read the setting. All connections of a guard share one instance. Thread-safe.
  */
 final class MySqlSchemaFallback {
     // Each older call takes the same parameters as its counterpart in MySqlFenceSql.

@@ -19,7 +19,7 @@ final class MySqlSessionKiller {
 
     private final MySqlErrors errors;
 
-    /** Each interrupt needs a connection, so they run one at a time. */
+    /** Each interrupt needs a connection, so those of one dialect run one at a time. */
     private final SerialQueue interrupts = new SerialQueue();
 
     MySqlSessionKiller(MySqlErrors errors) {
@@ -27,8 +27,9 @@ final class MySqlSessionKiller {
     }
 
     /**
-     * Tries to kill the statement, or on the last attempt the whole session. It skips a session that it cannot identify
-     * or that it finds committing. The connection is not reused afterwards.
+     * Tries to kill the statement, or the whole session if {@code isLast} says that the connection closes next. It
+     * skips a session that it cannot identify or that it finds committing. The connection is marked for eviction even
+     * then.
      */
     Mono<Void> interrupt(MonitoredSession<?> monitored, boolean isLast) {
         monitored.markUnusable(); // the server replies before the kill has its effect
@@ -54,7 +55,8 @@ final class MySqlSessionKiller {
     }
 
     /**
-     * Sends KILL CONNECTION, or only KILL QUERY if termination is disabled. Closing the socket then ends the session.
+     * Sends KILL CONNECTION, or only KILL QUERY if termination is disabled. In that case, the session ends when its
+     * socket closes.
      */
     private Mono<Void> terminate(MonitoredSession<?> second, MySqlAddress address) {
         return isTerminationDisabled(second, errors)
@@ -71,9 +73,9 @@ final class MySqlSessionKiller {
     }
 
     /**
-     * Emits whether the procedure {@link MySqlSchema#SWITCH} exists. A CALL begins no transaction, unlike a catalogue
-     * query. The server rejects the surplus argument before it checks the privileges of the definer, who may have none.
-     * (E13)
+     * Emits whether the procedure {@link MySqlSchema#SWITCH}, with which an administrator disables session termination,
+     * exists. A privilege error counts as a missing procedure. A CALL begins no transaction, unlike a catalogue query.
+     * The server rejects the surplus argument before it checks the privileges of the definer, who may have none. (E13)
      */
     static Mono<Boolean> isTerminationDisabled(MonitoredSession<?> monitored, MySqlErrors errors) {
         return monitored

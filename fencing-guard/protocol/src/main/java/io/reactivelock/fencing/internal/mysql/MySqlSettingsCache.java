@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /**
- * Caches the server variables that decide how a connection's transactions are checked. It queries them on first use of
- * each physical connection. All connections of a guard share one instance. Thread-safe.
+ * Caches the server variables that decide how a connection's transactions are checked. It queries them once for each
+ * physical connection, when they are first needed, and does not notice later changes. All connections of a guard share
+ * one instance. Thread-safe.
  */
 final class MySqlSettingsCache {
     /** Reads the variables with SHOW, which skips those that the server lacks. A SELECT would fail. */
@@ -23,7 +24,7 @@ final class MySqlSettingsCache {
     /**
      * The server variables of one connection.
      *
-     * @param isInCluster whether other nodes may write too
+     * @param isInCluster whether Galera or Group Replication is configured, so that other nodes may write too
      * @param hasSnapshotIsolation whether MariaDB cannot lock a row that is newer than the transaction's snapshot
      * @param sessionId the server's own id of the session, which differs from the handshake of a proxy
      */

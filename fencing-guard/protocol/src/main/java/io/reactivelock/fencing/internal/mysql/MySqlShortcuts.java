@@ -14,7 +14,8 @@ import reactor.util.Loggers;
 /**
  * Chooses between an optional {@code fencing_guard_quick_*} procedure and the general procedures that it replaces. A
  * shortcut costs the server less, but an older schema can lack it, or the user may not execute it. Both are safe, so a
- * wrong choice only costs time. All connections of a guard share one instance. Thread-safe.
+ * wrong choice only costs time. A shortcut that was found missing is not tried again until {@link #refresh} finds it.
+ * All connections of a guard share one instance. Thread-safe.
  */
 final class MySqlShortcuts {
     private static final Logger LOG = Loggers.getLogger(MySqlShortcuts.class);
@@ -39,7 +40,10 @@ final class MySqlShortcuts {
                 .onErrorResume(errors::lacksShortcut, e -> general.get().doOnNext(reply -> addMissing(procedure)));
     }
 
-    /** Updates the missing shortcuts from the result of {@link MySqlSchema#EXISTING}. */
+    /**
+     * Updates the missing shortcuts from the result of {@link MySqlSchema#EXISTING}. That happens in
+     * {@code createSchema}, {@code verifySchema} and {@code enforce}.
+     */
     void refresh(Collection<String> existing) {
         List<String> absent = MySqlSchema.missingShortcuts(existing);
         absent.forEach(this::addMissing);

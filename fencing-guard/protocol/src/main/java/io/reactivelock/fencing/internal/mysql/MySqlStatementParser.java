@@ -58,7 +58,9 @@ final class MySqlStatementParser {
     /** Matches a SET of the next transaction's isolation level or access mode. */
     private static final Pattern SETS_MODE = Pattern.compile("\\s++(?:transaction\\b|@@(?:transaction|tx)_)", FLAGS);
 
-    /** Matches a change of the isolation level. Group 1 is present if it names a level other than REPEATABLE READ. */
+    /**
+     * Matches a change of the isolation level. Group 1 is present if it spells out a level other than REPEATABLE READ.
+     */
     private static final Pattern SETS_LEVEL =
             Pattern.compile("isolation(?:\\s++level\\s++|\\s*+:?=\\s*+['\"]?)(read|serializable)?", FLAGS);
 
@@ -99,7 +101,10 @@ final class MySqlStatementParser {
         return kind == StatementKind.AUTO_COMMIT_ON || kind == StatementKind.AUTO_COMMIT_OFF;
     }
 
-    /** Returns all readings. Those with a stray quote or backslash are dropped, unless no other remains. */
+    /**
+     * Returns at least one reading, each as long as the SQL. Those with a stray quote or backslash are dropped, unless
+     * no other remains.
+     */
     static List<String> readings(String sql) {
         boolean isUnambiguous = sql.indexOf('\\') < 0 && sql.indexOf('!') < 0;
         List<String> all = READINGS.stream()
@@ -130,7 +135,8 @@ final class MySqlStatementParser {
     }
 
     /**
-     * Classifies each statement of a reading. With an END, they form a routine or block, and count as one procedure.
+     * Classifies each statement of a reading. If one starts with END, the whole string is taken for a routine or block,
+     * and counts as one procedure. AND CHAIN adds a BEGIN.
      */
     private static List<StatementKind> kindsOf(String code) {
         List<String> statements =
@@ -215,7 +221,9 @@ final class MySqlStatementParser {
                 : null;
     }
 
-    /** Replaces each ROW_COUNT() with its value, under the same label. Returns null if a FOUND_ROWS() remains. */
+    /**
+     * Replaces each ROW_COUNT() with {@code rows}, under the same label. Returns null if the SQL calls FOUND_ROWS().
+     */
     static @Nullable String withRowCount(String sql, long rows) {
         StringBuilder answered = new StringBuilder();
         int copied = 0;
@@ -229,8 +237,8 @@ final class MySqlStatementParser {
     }
 
     /**
-     * Tells whether a statement is known to end the transaction. It recognises the implicit commits of DDL, BEGIN and
-     * LOCK, but not others, such as that of GRANT.
+     * Tells whether a statement is known to end the transaction. Besides COMMIT and ROLLBACK, it recognises the
+     * implicit commits of DDL, BEGIN and LOCK, but not others, such as that of GRANT.
      */
     static boolean endsTransaction(String sql) {
         return StatementText.endsTransaction(sql)

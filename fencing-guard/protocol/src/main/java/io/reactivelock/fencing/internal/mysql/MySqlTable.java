@@ -53,7 +53,10 @@ record MySqlTable(String database, String name) {
         return new Sql(sql, List.of(database, name, database, name), false);
     }
 
-    /** Throws if the reply of {@link #columns} is empty. Other engines would keep the rows of a rejected write. */
+    /**
+     * Throws if the reply of {@link #columns} is empty: the table is missing, is hidden from this user, or does not use
+     * InnoDB. Other engines would keep the rows of a rejected write.
+     */
     void requireInnoDb(String description, List<String> columns) {
         if (columns.isEmpty()) {
             String message = "the table is missing, or does not use InnoDB; check its name and this user's rights on"

@@ -5,11 +5,12 @@ import io.reactivelock.fencing.internal.session.Reply;
 import reactor.core.publisher.Mono;
 
 /**
- * A session's status counters {@code Com_begin}, {@code Com_commit} and {@code Com_rollback}. Immutable.
+ * A session's status counters {@code Com_begin}, {@code Com_commit} and {@code Com_rollback}, or the difference between
+ * two readings of them. Immutable.
  *
  * <p>{@link MySqlAutoCommitEmulation} reads them before and after an application's procedure or script. While the guard
- * keeps auto-commit off, any statement opens a transaction, and only these counters show whether the application began
- * that transaction explicitly.
+ * keeps auto-commit off, any statement on an InnoDB table opens a transaction, and only these counters show whether the
+ * application began that transaction explicitly.
  *
  * @param begins the statements BEGIN and START TRANSACTION
  * @param commits the statements COMMIT

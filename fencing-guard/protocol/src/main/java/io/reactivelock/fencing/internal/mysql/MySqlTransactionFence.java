@@ -21,13 +21,14 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Sends the entry check and the commit check for an application's transactions on one fenced MySQL or MariaDB
- * connection. Each {@code ApplicationTransaction} owns one instance, and calls it around each statement, begin, commit
- * and rollback. {@code MySqlFences.entering} also uses it to check the enclosing leases of a guard's {@code write}.
+ * Sends the entry check and the commit check for one transaction or auto-commit statement of an application, on a
+ * fenced MySQL or MariaDB connection. Each {@code ApplicationTransaction} owns one instance, and calls it around each
+ * statement, begin, commit and rollback. {@code MySqlFences.entering} also uses it to check the enclosing leases of a
+ * guard's {@code write}.
  *
- * <p>The entry check makes the session visible to the next holder and to enforced tables, and rejects a stale token
- * early. Safety rests on the commit check, which precedes each commit and each statement that may commit. It comes
- * last because its lock makes every advance wait.
+ * <p>The entry check makes the session visible to the next holder and to enforced tables, and usually rejects a stale
+ * token early. Safety rests on the commit check, which precedes each commit and each statement that may commit. It
+ * comes last because its lock makes every advance wait.
  *
  * <p>DDL or a deadlock ends a MySQL transaction, but the session accepts further statements. Auto-commit is therefore
  * off from the entry to the end, so that these statements wait for a check too. The exception is a statement that can
@@ -36,7 +37,7 @@ import reactor.util.Loggers;
  * <pre>{@code
  * event                                    Entry        Begin                  Mode
  * ---------------------------------------  -----------  ---------------------  --------------------------
- * a call of the guard is sent              UNCERTAIN
+ * an entry or commit check is sent         UNCERTAIN
  * the session has entered                  ENTERED
  * a statement or a mode has come since     USED
  * a procedure or DDL has passed its check  CALLED
@@ -44,12 +45,14 @@ import reactor.util.Loggers;
  * it has begun before the checkout                      EXPLICIT               AUTO_COMMIT
  * a write in auto-commit                                HIDDEN                 AUTO_COMMIT
  * one that can commit, where that is safe               NONE                   AUTO_COMMIT
- * a statement leaves a transaction open                 EXPLICIT
+ * a statement leaves a transaction open                 EXPLICIT (see below)
  * a deadlock in Mode.AUTO_COMMIT                        UNDONE
  * the next statement after that                         HIDDEN
  * the application turns auto-commit off                                        TURNED_MANUAL, if it was on
  * a commit, a rollback, or no transaction  OUTSIDE      IMPLICIT               MANUAL
  * }</pre>
+ *
+ * <p>An IMPLICIT transaction stays IMPLICIT after a statement, unless that succeeds and leaves its own BEGIN open.
  *
  * <p>{@link MySqlAutoCommitEmulation} decides the step after a statement. The fields describe one transaction. Its
  * steps follow each other, but can run on different threads.
@@ -121,7 +124,10 @@ final class MySqlTransactionFence implements TransactionFence {
     /** Whether the extra check for {@link MySqlReleasedTriggers} is done or needless in this transaction. */
     private volatile boolean hasWrittenFenceRow;
 
-    /** Whether the application has called {@code check} itself, and so relies on this very transaction. */
+    /**
+     * Whether the application has called the guard's public {@code check} in an open transaction, and so relies on this
+     * very transaction.
+     */
     private volatile boolean hasOwnCheck;
 
     MySqlTransactionFence(
@@ -161,8 +167,9 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * Sends the entry check. It compares the tokens in a separate short transaction, so that the application's gets no
-     * snapshot. It skips the comparison after SET TRANSACTION, which applies only to the very next transaction.
+     * Advances the fences in {@code due}, and sends the entry check. It compares the tokens in a separate short
+     * transaction, so that the application's gets no snapshot. It skips the comparison after SET TRANSACTION, which
+     * applies only to the very next transaction, and so does the server if a transaction is already open.
      */
     private Mono<Void> enter(Set<String> due, String furtherStep) {
         boolean hasMode = sessionState.takePendingMode();
@@ -174,7 +181,8 @@ final class MySqlTransactionFence implements TransactionFence {
 
     /**
      * Begins the application's transaction. If one is open already, a commit check precedes the driver's BEGIN, which
-     * would commit it. A repeated begin without options does nothing.
+     * would commit it. A repeated begin without options does nothing. A first one in auto-commit usually skips
+     * {@code driverCall}, because the entry check starts the transaction. A read-only begin sends no entry check.
      */
     @Override
     public Mono<Void> begin(Mono<Void> driverCall, BeginOptions beginning) {
@@ -350,8 +358,8 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * Decides the step after a statement. If its SQL ended the transaction, the driver's commit and rollback are not
-     * called.
+     * Decides the step after a statement, which the caller executes, and updates the state. Unless the step is STAY,
+     * the driver's commit and rollback are not called.
      */
     @Override
     public Mono<AfterStatement> after(UserStatement statement, boolean hasFailed) {
@@ -408,9 +416,10 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * Updates the state after a statement's error, and returns that error. A deadlock ends the transaction, unless the
-     * application called {@code check}, whose commit must then fail. A trigger's rejection clears the cache of old
-     * triggers, because an older client may have restored them.
+     * Updates the state after a statement's error, and returns that error. A deadlock marks a transaction that the
+     * application began in auto-commit mode as UNDONE, unless the application called {@code check}, whose commit must
+     * then fail. A trigger's rejection clears the cache of old triggers, because an older client may have restored
+     * them.
      */
     @Override
     public Throwable explain(Throwable error) {
@@ -429,8 +438,8 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * Sets a savepoint before the application's own {@code check}, so that the commit can verify it is the same
-     * transaction.
+     * Sets a savepoint before the application's first own {@code check}, so that the commit can verify it is the same
+     * transaction. It does nothing unless the driver reports an open transaction.
      */
     @Override
     public Mono<Void> beforeOwnCheck() {
@@ -442,6 +451,7 @@ final class MySqlTransactionFence implements TransactionFence {
                         .then());
     }
 
+    /** Sends the commit check without committing. A read-only transaction passes even with a stale token. */
     @Override
     public Mono<Void> check() {
         reach(Entry.UNCERTAIN);
@@ -473,8 +483,9 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * Rolls back with {@code fencing_guard_leave}, because a driver skips its own rollback if the last reply reported
-     * no transaction.
+     * Calls the driver's rollback if the driver tracks the transaction, or if the session is OUTSIDE. Unless it is
+     * OUTSIDE, {@code fencing_guard_leave} then releases the named locks and restores the session. That procedure rolls
+     * back too, because a driver skips its own rollback if the last reply reported no transaction.
      */
     @Override
     public Mono<Void> rollBack(Mono<Void> driverCall) {
@@ -501,8 +512,8 @@ final class MySqlTransactionFence implements TransactionFence {
     }
 
     /**
-     * Translates the error of a commit. A lost reply and a conflict of the commit itself stay the driver's errors, as
-     * on the plain connection.
+     * Translates the error of a commit. A deadlock and any error that makes the connection unusable, such as a lost
+     * reply or a read-only server, stay the driver's errors, as on the plain connection.
      */
     private Throwable translateCommitError(Throwable error) {
         return errors.endsConnection(error) || errors.isDeadlock(error) ? error : translateCheckError(error);

@@ -6,13 +6,17 @@ import java.util.List;
 
 /**
  * The plain SQL with which {@link MySqlDialect} begins and ends a transaction without the guard's procedures, and the
- * statements that limit lock waits. Send them one at a time.
+ * statements that limit lock waits. Send them one at a time. {@link #ROLLBACK} and {@link #RESET} also end a
+ * transaction that a procedure has begun.
  *
  * <p>MySQL ends a transaction silently at DDL and after a deadlock. Auto-commit is therefore off, so that the following
  * statements are not committed, and a savepoint proves at the end that the transaction is still the same. (E5)
  */
 final class MySqlTransactionSql {
-    /** Fails if the transaction has ended. Send it before {@link #COMMIT}. */
+    /**
+     * Releases the savepoint of {@link #begin}, and so fails if the transaction has ended. Send it once, before
+     * {@link #COMMIT}.
+     */
     static final String STILL_OPEN = "RELEASE SAVEPOINT fencing_guard";
 
     /** Commits, regardless of the session's {@code completion_type}. */
@@ -22,8 +26,8 @@ final class MySqlTransactionSql {
     static final String ROLLBACK = "ROLLBACK AND NO CHAIN NO RELEASE";
 
     /**
-     * Restores the session after {@link #COMMIT} or {@link #ROLLBACK} has succeeded. It would commit an open
-     * transaction. If it fails, close the connection.
+     * Turns auto-commit on and restores the timeouts, after {@link #COMMIT} or {@link #ROLLBACK} has succeeded. It
+     * would commit an open transaction. If it fails, close the connection.
      */
     static final String RESET = "SET @@session.autocommit = 1,"
             + " @@session.wait_timeout = CAST(COALESCE(@fencing_guard_idle, @@session.wait_timeout) AS UNSIGNED),"
@@ -51,7 +55,7 @@ final class MySqlTransactionSql {
      * Returns the statements that begin a transaction, with the lock timeout and the idle timeout of the options,
      * unless the session has shorter ones. The first statement fails inside a foreign transaction.
      *
-     * @param level the clause of the isolation level with a leading space, or nothing for the session's default
+     * @param level the clause of the isolation level with a leading space, or empty for the session's default
      */
     static List<String> begin(FencingGuardOptions options, String level) {
         return List.of(
@@ -63,7 +67,10 @@ final class MySqlTransactionSql {
                 "SAVEPOINT fencing_guard");
     }
 
-    /** Limits the wait of DDL for a table, which is a day or a year by default. See {@link MySqlDdlSettings}. */
+    /**
+     * Returns the statement that caps the wait of DDL for a table, a day or a year by default, at the lock timeout. It
+     * saves no previous value, so send it inside {@link MySqlDdlSettings#restoring}.
+     */
     static String limitTableWaits(FencingGuardOptions options) {
         return "SET " + atMost("lock_wait_timeout", MySqlArguments.seconds(options.lockTimeout()));
     }

@@ -35,7 +35,10 @@ record MySqlTriggerProbe(MySqlErrors errors) {
     private static final String LIMIT_TABLE_WAITS = "SET @@session.lock_wait_timeout = 1";
     private static final String RESTORE = "SET @@session.autocommit = 1, @fencing_guard_check = NULL";
 
-    /** Fails if a probe finds another user's enforcement trigger broken in the session's database. */
+    /**
+     * Fails if a probe finds another user's enforcement trigger broken in the session's database. It probes one UPDATE
+     * trigger for each table, and an inconclusive probe passes.
+     */
     Mono<Void> verify(MonitoredSession<?> session, String description) {
         return triggers(session, MySqlTriggers.ofOthers())
                 .filter(trigger -> trigger.column() != null)
@@ -56,7 +59,10 @@ record MySqlTriggerProbe(MySqlErrors errors) {
         return FailureReason.ENFORCED_TRIGGERS_BROKEN.attachTo(MySqlErrors.permanent(description, message, null));
     }
 
-    /** Emits the state of a table's triggers; those of this user count as working. The caller restores the settings. */
+    /**
+     * Emits the state of a table's triggers. It is WORKING, without a probe, if no other user has defined any, even if
+     * the table has none. The caller must restore {@code innodb_lock_wait_timeout}.
+     */
     Mono<State> stateOf(MonitoredSession<?> session, MySqlTable table) {
         return triggers(session, MySqlTriggers.ofOthers(table)).collectList().flatMap(others -> {
             if (others.isEmpty()) {
@@ -96,6 +102,7 @@ record MySqlTriggerProbe(MySqlErrors errors) {
         return session.send(call).flatMapIterable(Reply::rows).map(Trigger::of);
     }
 
+    /** Another user's trigger. The column is one that the probe may set, or null unless this is an UPDATE trigger. */
     private record Trigger(
             String table, String definer, @Nullable String column) {
         static Trigger of(List<@Nullable Object> row) {

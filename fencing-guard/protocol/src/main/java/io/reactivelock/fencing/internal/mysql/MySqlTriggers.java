@@ -19,16 +19,18 @@ import java.util.stream.Stream;
  * Immutable.
  *
  * <p>A write passes if the entry check has listed the row's resource in {@code @fencing_guard_marks}, or if that
- * resource's fence has the transaction's ID from {@code @fencing_guard_check}. (E17)
+ * resource's fence has the transaction's ID from {@code @fencing_guard_check}. An UPDATE must pass for both the old and
+ * the new row. (E17)
  *
  * <p>MySQL cannot replace a trigger. A name therefore contains a hash of the definition, and new triggers are created
- * before old ones are dropped. A replacement with the same definition has a random suffix.
+ * before old ones are dropped. {@link #replace} adds a random suffix, because it may create the same definition again.
  *
- * <p>Release 2026-12-29 restores its own triggers at each startup, and those ignore the entry check. It keeps any
- * trigger whose name starts with the one it would use, so the replacement of such a trigger inherits that name.
+ * <p>Release 2026-12-29 restores its own triggers whenever it calls {@code enforce}, and those ignore the entry check.
+ * It keeps any trigger whose name starts with the one it would use, so the replacement of such a trigger inherits that
+ * name.
  */
 final class MySqlTriggers {
-    /** Replies with the database of the fences. */
+    /** Replies with the session's current database, which holds the fences, or with an empty string if it has none. */
     static final String DATABASE = "SELECT CONVERT(COALESCE(DATABASE(), '') USING utf8mb4)";
 
     private static final int MAX_EXPRESSION = 10_000;
@@ -156,12 +158,12 @@ final class MySqlTriggers {
                 false);
     }
 
-    /** Returns the call that replies with the triggers of other users, in the session's database. */
+    /** Returns the call that replies with the rows of {@link #OF_OTHERS} for the session's database. */
     static Sql ofOthers() {
         return new Sql(OF_OTHERS, List.of("", ""), false);
     }
 
-    /** Returns the call that replies with the triggers of other users on a table. */
+    /** Returns the call that replies with the rows of {@link #OF_OTHERS} for one table. */
     static Sql ofOthers(MySqlTable table) {
         return new Sql(
                 OF_OTHERS + " AND EVENT_OBJECT_TABLE = ?",
@@ -202,8 +204,9 @@ final class MySqlTriggers {
     }
 
     /**
-     * Returns the statements that replace all existing triggers with those of this user. Each session drops only
-     * triggers that are older than its own, so concurrent replacements never leave the table without any.
+     * Returns the statements that replace all of the guard's triggers on the table with those of this user. Each
+     * session drops only triggers that are older than its own, so concurrent replacements never leave the table without
+     * any.
      */
     List<String> replace(List<String> existing) {
         Stream<String> creations = wanted.stream().map(trigger -> {
@@ -220,7 +223,7 @@ final class MySqlTriggers {
         return "CREATE TRIGGER " + table.inSameDatabase(name) + trigger.definition();
     }
 
-    /** Throws unless the table has the wanted triggers. */
+    /** Throws unless the existing names include each wanted trigger. It compares no definitions. */
     void verify(String description, List<String> existing) {
         if (!wanted.stream().allMatch(trigger -> trigger.isAmong(existing))) {
             String message = "another session has dropped the triggers, or a renamed table still has their names;"
@@ -246,7 +249,7 @@ final class MySqlTriggers {
 
     /**
      * Returns the trigger's error message. It shows the expression instead of the lock name, which contains row values
-     * that the writer may not be allowed to read.
+     * that the writer may not be allowed to read. It omits an expression that does not fit {@link #FITS_A_SIGNAL}.
      */
     private static String rejection(String expression) {
         String start = REJECTION + MySqlErrors.WRITE_UNDER_THE_LOCK;
