@@ -7,7 +7,10 @@ import io.reactivelock.shared.internal.KnownTurns;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 
-/** The lease of a nested lock call. It shares the outer lease's token and lifetime, until its {@link Turn} ends. */
+/**
+ * The lease of a nested lock call. It shares the outer lease's token and lifetime, until its {@link Turn} ends. Changes
+ * to the lease time or hold time apply to the outer lease, and outlast the turn.
+ */
 final class NestedLease extends LeaseHandle {
     /** Keeps the outer lease reachable, and so renewed. (C9) */
     final Lease outer;
@@ -73,7 +76,10 @@ final class NestedLease extends LeaseHandle {
         return Mono.defer(() -> turn.hasEnded() ? Mono.just(false) : change);
     }
 
-    /** Ends only the turn. If the outer lease is no longer valid, the scheduler ends the turn as lost instead. */
+    /**
+     * Ends only the turn. If the outer lease is no longer valid, the scheduler ends the turn as lost instead. Emits
+     * false if the turn was lost, and otherwise true.
+     */
     @Override
     public Mono<Boolean> release() {
         return Mono.defer(() -> {

@@ -12,7 +12,9 @@ import reactor.util.context.Context;
 /**
  * Relays the stream of a nested call to its consumer. A consumer that re-enters the same lock waits for the end of the
  * stream, and the stream waits for its demand. A lock request made inside {@code onNext} therefore lets the stream read
- * ahead of the demand and end. Until then, the demand passes unchanged. (A22)
+ * ahead of the demand and end. The extra elements are buffered, and above {@link TurnStream#MAX_READ_AHEAD} of them
+ * that request fails. Without such a request, the demand passes unchanged. Each subscription has its own instance.
+ * (A22)
  */
 final class ReadAhead<T> extends BaseSubscriber<T> {
     private final Turn turn;
@@ -53,6 +55,7 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
         request(n);
     }
 
+    /** Requests extra elements on the first call only: one more than the limit, so that an overflow is detected. */
     private void readAhead() {
         if (isAhead.compareAndSet(false, true)) {
             request(TurnStream.MAX_READ_AHEAD + 1L);
@@ -82,8 +85,8 @@ final class ReadAhead<T> extends BaseSubscriber<T> {
     }
 
     /**
-     * Clears the callback. Clears the callback. The turn outlasts its stream, and must not keep the consumer and its
-     * outer lease reachable. (C9)
+     * Clears the read-ahead callback. The turn outlasts its stream, and must not keep the consumer and its outer lease
+     * reachable. (C9)
      */
     @Override
     protected void hookFinally(SignalType end) {

@@ -14,8 +14,9 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Makes a client's locks reentrant. If the subscriber's Context has a lease of the requested lock, the acquire waits for
- * a {@link Turn} inside that lease, and sends nothing to the store. Thread-safe. (A15)
+ * Makes a client's locks reentrant. If a request is reentrant and the subscriber's Context has this client's valid
+ * lease of that lock, the acquire waits for a {@link Turn} inside that lease, and sends nothing to the store. Each
+ * client has one instance. Thread-safe. (A15)
  */
 final class Reentries {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.LockClient");
@@ -28,7 +29,10 @@ final class Reentries {
 
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
 
-    /** Returns an acquire that re-enters, if its request allows that and its subscriber has a lease of this client. */
+    /**
+     * Returns an acquire that re-enters, if its request allows that and its subscriber has this client's lease of the
+     * same lock.
+     */
     Mono<Lease> around(MonoAcquire source) {
         if (!source.request.isReentrant()) {
             return source;
@@ -63,8 +67,8 @@ final class Reentries {
     }
 
     /**
-     * Acquires the lock from the store if the outer lease was released, and fails if it was lost. After a loss, a new
-     * token would let the caller write values that it computed from outdated reads.
+     * Acquires the lock from the store if the outer lease was released, and fails if it, or a lease that it re-entered,
+     * was lost. After a loss, a new token would let the caller write values that it computed from outdated reads.
      */
     private static Mono<Lease> afterEnd(MonoAcquire source, Lease outer, Duration waitTime) {
         Mono<Lease> anew = new MonoAcquire(source.session, source.request.waitTime(waitTime), source.singleTry)
@@ -76,6 +80,7 @@ final class Reentries {
         return noLoss.then(anew);
     }
 
+    /** Returns the lease's scheduler. The first call creates it, and arranges for it to end with the lease. */
     private TurnScheduler schedulerOf(NamedLease grant) {
         TurnScheduler created = new TurnScheduler(grant);
         TurnScheduler known = schedulers.putIfAbsent(grant, created);
@@ -89,6 +94,7 @@ final class Reentries {
         return created;
     }
 
+    /** Warns of terms that a re-entry cannot apply, at most once for each group and combination of terms. */
     private void warnOfIgnored(LockRequest inner, LockRequest outer) {
         List<String> ignored = new ArrayList<>();
         if (inner.maxHold().isPresent() && !inner.maxHold().equals(outer.maxHold())) {

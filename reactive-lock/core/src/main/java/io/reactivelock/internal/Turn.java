@@ -42,7 +42,10 @@ final class Turn extends TimerEntry implements Subscription {
     /** The thread that subscribed. */
     final Thread thread = Thread.currentThread();
 
-    /** The caller's {@linkplain KnownTurns#inBranch branch}, if known. It is weak, because it can refer to the lease. */
+    /**
+     * The caller's {@linkplain KnownTurns#inBranch branch}, if known. It is weak, because it can refer to the lease.
+     * The scheduler clears it on finding that this call overlaps another of the same branch.
+     */
     final WeakReference<@Nullable Object> branch;
 
     // The next five fields change under the scheduler's monitor.
@@ -51,7 +54,7 @@ final class Turn extends TimerEntry implements Subscription {
     /** The calls that are nested inside this one. */
     final TurnScheduler.Level children = new TurnScheduler.Level();
 
-    /** The enclosing turn, or null directly inside the outer lease. */
+    /** The enclosing turn, or null directly inside the outer lease. It can change when that turn is released. */
     @Nullable
     Turn parent;
 
@@ -91,11 +94,13 @@ final class Turn extends TimerEntry implements Subscription {
         this.caller = new AtomicReference<>(new Caller(actual, outer));
     }
 
+    /** Returns whether both turns have the same branch. An unknown branch matches none. */
     boolean sharesBranchWith(@Nullable Turn other) {
         Object own = branch.get();
         return own != null && other != null && other.branch.refersTo(own);
     }
 
+    /** Returns whether the call is a {@code tryAcquire}, which can still wait behind a stream or a pending write. */
     boolean isSingleTry() {
         return source.singleTry;
     }
@@ -140,6 +145,7 @@ final class Turn extends TimerEntry implements Subscription {
         fail(new LockTimeoutException(source.request.name(), source.request.waitTime(), null, reason));
     }
 
+    /** Takes the caller and cancels the timeout. Returns null if a signal or cancellation has already taken it. */
     private @Nullable Caller claimCaller() {
         Caller taken = caller.getAndSet(null);
         runtime.timers.cancel(this);
@@ -177,7 +183,7 @@ final class Turn extends TimerEntry implements Subscription {
         }
     }
 
-    /** Makes {@link Reentries} acquire the lock from the store, within the remaining wait time. */
+    /** Makes {@link Reentries} acquire the lock from the store, within the remaining wait time (at least 1 ms). */
     void acquireFromStore() {
         fail(new Released(Duration.ofNanos(Math.max(1_000_000, deadline - runtime.clock.nanos()))));
     }

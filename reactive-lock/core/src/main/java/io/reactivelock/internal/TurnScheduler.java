@@ -16,9 +16,10 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Runs the nested calls on one held lock one at a time. Parallel calls share the lease's token, so the database cannot
- * separate them. Each call gets a {@link Turn} instead. Calls can nest further, so the turns form a tree, of which one
- * path is running. A turn also waits for its level's {@link WriteBarrier}. (A16)
+ * Runs the nested calls on one held lock one at a time. Each re-entered lease has one scheduler. Parallel calls share
+ * the lease's token, so the database cannot separate them. Each call gets a {@link Turn} instead. Calls can nest
+ * further, so the turns form a tree, of which one path is running. A turn also waits for its level's
+ * {@link WriteBarrier}. (A16)
  *
  * <pre>
  * event                           the running turn inside it  the waiters inside it
@@ -40,7 +41,7 @@ final class TurnScheduler {
     // The remaining fields are guarded by this.
     final Level top = new Level();
 
-    /** The errors of writes that may still commit, by operation. No turn starts while one exists. */
+    /** The errors of writes that may still commit, by operation. While one exists, turns fail instead of starting. */
     final Map<Object, Throwable> unknownOutcomes = new HashMap<>();
 
     private boolean hasEnded;
@@ -56,7 +57,10 @@ final class TurnScheduler {
         @Nullable
         Turn latest;
 
-        /** Whether a {@code tryAcquire} has queued behind a stream. Its consumer's further tries must queue too. */
+        /**
+         * Whether a {@code tryAcquire} has queued behind a stream. Until the level is idle again, all further tries
+         * queue too, because they may come from that stream's consumer.
+         */
         private boolean servesConsumer;
 
         private boolean isFreeFor(Turn turn) {
@@ -73,7 +77,10 @@ final class TurnScheduler {
         this.grant = grant;
     }
 
-    /** Starts, queues or rejects a turn, and signals on the calling thread. Returns false unless the turn was new. */
+    /**
+     * Starts, queues or rejects a turn, and signals on the calling thread. Returns true in all three cases, and false
+     * if the turn has already joined or been cancelled.
+     */
     boolean join(Turn turn) {
         List<Runnable> signals = new ArrayList<>(1);
         synchronized (this) {
@@ -113,8 +120,9 @@ final class TurnScheduler {
     }
 
     /**
-     * Queues a turn behind a running stream. If it comes from the stream's consumer, each would wait for the other, so
-     * the stream reads ahead of the demand. A parallel call leaves the backpressure intact. (A22)
+     * Queues a turn behind a running stream, but rejects the consumer of one that has overflowed. If the turn comes
+     * from the stream's consumer, each would wait for the other, so the stream reads ahead of the demand. A parallel
+     * call leaves the backpressure intact. (A22)
      */
     private void placeBehindStream(Turn turn, TurnStream stream, Level level, List<Runnable> signals) {
         turn.arrival = stream.arrive();
@@ -172,6 +180,10 @@ final class TurnScheduler {
         });
     }
 
+    /**
+     * Returns the signal for an expired waiter: a timeout error, or an empty result for a try behind a running turn
+     * that is not known to wait for it.
+     */
     private Runnable timeoutSignal(Turn turn, @Nullable Turn running) {
         if (running == null) {
             return () -> turn.timeOut("an earlier re-entry of this holder has a write or a transaction that has not"
@@ -193,7 +205,10 @@ final class TurnScheduler {
         };
     }
 
-    /** Ends a turn that is released or cancelled, and starts the next waiter. */
+    /**
+     * Ends a turn that is released or cancelled, as in the table above. If it was running, the next waiter starts as
+     * soon as the level is free.
+     */
     void leave(Turn turn) {
         List<Runnable> signals = new ArrayList<>();
         synchronized (this) {
@@ -217,7 +232,7 @@ final class TurnScheduler {
         dispatch(signals);
     }
 
-    /** Removes a completed write from the barriers that it entered, and starts the turns that waited for it. */
+    /** Removes a completed write from the barriers that it entered, and starts the turns that nothing else blocks. */
     void endWrite(List<Level> levels, Object owner) {
         update(signals -> {
             for (Level level : levels) {
@@ -262,12 +277,16 @@ final class TurnScheduler {
         waiters.forEach(waiter -> place(waiter, signals));
     }
 
+    /** Creates a loss of a turn alone. Its reason is always {@code EXPIRED}; its cause tells what happened. */
     private LeaseLoss lossOfTurn(String advice, @Nullable Throwable cause) {
         return new LeaseLoss(
                 grant.name(), grant.token(), LeaseLoss.Reason.EXPIRED, Duration.ZERO, new TurnLossCause(advice, cause));
     }
 
-    /** Fails the consumer of a stream that cannot read further ahead. Other waiters may be parallel branches. */
+    /**
+     * Marks a stream that cannot read further ahead, and fails its consumer's queued lock calls. Other waiters stay
+     * queued, because they may be parallel branches.
+     */
     void overflow(Turn turn) {
         update(signals -> {
             turn.stream.state = TurnStream.State.OVERFLOWED;

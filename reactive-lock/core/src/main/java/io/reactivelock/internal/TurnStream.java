@@ -5,8 +5,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The backpressure state of a nested call whose work is a {@code Flux}. If its consumer takes the same lock, the
- * consumer waits for the stream's end while the stream waits for demand. {@link ReadAhead} records the stream's progress
- * here, so that {@link TurnScheduler} can detect and resolve that deadlock. (A22)
+ * consumer waits for the stream's end while the stream waits for demand. {@link ReadAhead} records the stream's
+ * progress here, so that {@link TurnScheduler} can detect and resolve that deadlock. Every turn has one instance, even
+ * if its work is not a stream. (A22)
  */
 final class TurnStream {
     /** The number of buffered elements above which a stream overflows. It limits the memory of an endless stream. */
@@ -18,6 +19,7 @@ final class TurnStream {
     enum State {
         /** The work is not a stream, or has not emitted, so no waiter can be its consumer. */
         SILENT,
+        /** The work has emitted, or the turn lasts for a transaction in which a nested stream has emitted. */
         EMITTING,
         /** The stream has been more than {@link TurnStream#MAX_READ_AHEAD} elements ahead of the demand. */
         OVERFLOWED
@@ -26,8 +28,10 @@ final class TurnStream {
     /**
      * Describes the running stream at the moment when another call queued behind it.
      *
-     * @param isConsumer whether that call was made inside the stream's {@code onNext}
-     * @param emitted the number of elements before it
+     * @param isConsumer whether that call was made inside the stream's {@code onNext}; false for a consumer that has
+     *     switched threads
+     * @param emitted the number of elements that the stream had finished emitting, or -1 if the call did not queue
+     *     behind an emitting stream
      */
     record Arrival(boolean isConsumer, long emitted) {
         static final Arrival BEFORE_ANY_ELEMENT = new Arrival(false, -1);
@@ -39,7 +43,7 @@ final class TurnStream {
     /** Changes under the scheduler's monitor. */
     volatile State state = State.SILENT;
 
-    /** Lets the stream continue without demand. */
+    /** Lets the stream run a limited distance ahead of the demand. It does nothing while no stream is subscribed. */
     volatile Runnable readAhead = () -> {};
 
     /** The thread that is inside the consumer's {@code onNext}, if any. */

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * was lost                   never
  * </pre>
  *
- * <p>An admitted write delays the next turn until it completes, and fails all later turns if its outcome is unknown.
+ * <p>Each enclosing turn must pass the same test. An admitted write delays the next turn until it completes, unless
+ * that turn's thread owns the write. Later turns fail for as long as its outcome is unknown.
  */
 final class TurnWrites implements TurnState {
     /** Whether a turn ends with its call, or with the framework transaction in which it began. */
@@ -178,8 +179,8 @@ final class TurnWrites implements TurnState {
     }
 
     /**
-     * Returns whether this turn's advance covers the level of {@code enclosing}. An enclosing turn that has used no
-     * guard has not yet waited for earlier transactions.
+     * Returns whether this turn's advance covers the level of {@code enclosing}. An enclosing turn that has neither
+     * advanced nor checked a fence has not yet waited for earlier transactions.
      */
     private boolean advancesFor(Turn enclosing) {
         return enclosing == turn || !enclosing.writes.hasUsedFence;

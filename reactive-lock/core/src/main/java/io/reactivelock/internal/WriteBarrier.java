@@ -18,10 +18,15 @@ final class WriteBarrier {
     /** The number of writes and transactions in progress, by owner. */
     final Map<Object, Integer> pending = new HashMap<>();
 
-    /** For each fence, the owner of the last transaction that passed {@code check} and whose end no guard sees. */
+    /**
+     * For each fence, the owner of the last transaction that passed {@code check} and whose end no guard sees. An entry
+     * delays no turn, but makes the turns of other threads advance again, which removes it.
+     */
     final Map<Object, Object> unwatched = new HashMap<>();
 
     final LatestEvent commits = new LatestEvent();
+
+    /** The writes that have begun. Their moment is always 1, because only their existence matters. */
     final LatestEvent writes = new LatestEvent();
 
     /** Returns whether every pending write, if any, belongs to this owner. */
@@ -29,6 +34,7 @@ final class WriteBarrier {
         return pending.isEmpty() || (pending.size() == 1 && pending.containsKey(owner));
     }
 
+    /** Returns whether a pending write has no owning thread. A turn may have to wait even if this is false. */
     boolean blocksAllThreads() {
         return pending.containsKey(NO_THREAD);
     }

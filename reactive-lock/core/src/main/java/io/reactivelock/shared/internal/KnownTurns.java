@@ -22,7 +22,10 @@ public final class KnownTurns {
 
     private KnownTurns() {}
 
-    /** Returns the token of a new turn. The turn must not keep it reachable. */
+    /**
+     * Creates a turn's token, and registers the turn for as long as the token's holder object is reachable. The turn
+     * must not keep it reachable.
+     */
     public static FencingToken newToken(TurnState turn) {
         FencingToken outer = turn.token();
         Holder own = new Holder(outer.holder().high(), outer.holder().low());
@@ -30,12 +33,15 @@ public final class KnownTurns {
         return new FencingToken(outer.value(), own, outer.lock());
     }
 
-    /** Returns the turn whose lease has handed out a token, or null. */
+    /**
+     * Returns the turn whose lease has handed out a token, even if that turn has ended. Returns null for the token of
+     * an outermost lease, and for a copy with another holder object, such as a deserialized one.
+     */
     public static @Nullable TurnState of(FencingToken token) {
         return KnownTokens.turnOf(token.holder());
     }
 
-    /** Returns the innermost turn of each lock in a Context. */
+    /** Returns the innermost turn of each re-entered lock in a Context, even if that turn has ended. */
     public static List<TurnState> in(ContextView context) {
         if (!context.hasKey(TurnState.class)) {
             return List.of();
@@ -77,16 +83,19 @@ public final class KnownTurns {
         return context.put(BRANCH, branch);
     }
 
+    /** Returns the branch that {@link #inBranch} has named, or null if there is none. */
     public static @Nullable Object branchOf(ContextView context) {
         return context.getOrDefault(BRANCH, null);
     }
 
-    /** Returns the current value of a logical clock that counts the commits of all turns. */
+    /**
+     * Returns the current value of a logical clock that advances whenever any turn in this process records a commit.
+     */
     public static long moment() {
         return COMMITS.get();
     }
 
-    /** Returns the moment of a new commit, which is after each earlier {@link #moment}. */
+    /** Advances the clock, and returns the moment of a new commit, which is after each earlier {@link #moment}. */
     public static long nextMoment() {
         return COMMITS.incrementAndGet();
     }

@@ -4,9 +4,9 @@ import io.reactivelock.FencingToken;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A nested lock call, as guards and adapters see it. Nested calls run one at a time, each in its <i>turn</i>. They share
- * the outer lease's token, so the database cannot tell them apart. Guards therefore report their writes here, and the
- * client orders them. A <i>branch</i> is one sequential caller, such as a thread. {@link KnownTurns} finds a turn.
+ * A nested lock call, as guards and adapters see it. Nested calls run one at a time, each in its <i>turn</i>. They
+ * share the outer lease's token, so the database cannot tell them apart. Guards therefore report their writes here, and
+ * the client orders them. A <i>branch</i> is one sequential caller, such as a thread. {@link KnownTurns} finds a turn.
  * Thread-safe. (A19, A20)
  */
 public interface TurnState {
@@ -16,20 +16,24 @@ public interface TurnState {
     /** Returns whether the outer lease is valid, even if this turn has ended. */
     boolean isLockHeld();
 
-    /** Returns why this turn may no longer write, and how to fix the program, or null if it may write. */
+    /**
+     * Returns why this turn may no longer write, or null if it may. A release alone does not forbid writes: they are
+     * rejected once this turn or an enclosing one is lost, or its successor has started.
+     */
     @Nullable
     String rejection();
 
     /**
      * Keeps later turns waiting for a write or a transaction of this one.
      *
-     * @param owner a thread whose own later turns need not wait, because they can go on with its transaction
+     * @param owner a thread whose own later turns need not wait, because they can go on with its transaction; null
+     *     makes all later turns wait
      * @return the action that ends the wait, to be run once, or null if this turn has a {@link #rejection}
      */
     @Nullable
     Runnable beginWrite(@Nullable Thread owner);
 
-    /** Records a commit. Call it before the action that {@link #beginWrite} returned. */
+    /** Records that a write has committed, or may have. Call it before the action that {@link #beginWrite} returned. */
     void noteCommit();
 
     /** Returns whether another branch began a write before this turn started, and so may have committed unseen. */
@@ -38,7 +42,7 @@ public interface TurnState {
     /** Returns whether another branch has committed between a {@link KnownTurns#moment} and the start of this turn. */
     boolean followsCommitAfter(long moment);
 
-    /** Fails all later turns, until an operation with an equal id has a known outcome. */
+    /** Fails each turn of the outer lease that would start, until {@link #noteKnown} gets an equal operation. */
     void noteUnknown(Object operation, Throwable outcome);
 
     /** Withdraws {@link #noteUnknown}, because a retry has found the outcome. */
@@ -52,8 +56,9 @@ public interface TurnState {
     void noteUnwatched(Object fence, @Nullable Thread owner);
 
     /**
-     * Returns whether this turn must advance again, because of {@link #noteUnwatched}. The answer applies to all
-     * guards, because an adapter may use a different key for the same fence.
+     * Returns whether this turn must advance again, because of {@link #noteUnwatched}. A transaction that this turn's
+     * own thread owns does not count. The answer applies to all guards, because an adapter may use a different key for
+     * the same fence.
      */
     boolean awaitsAdvance();
 
@@ -70,7 +75,8 @@ public interface TurnState {
      * Lets a task on another thread make nested calls inside a transaction's turn. Those calls can outlast the
      * transaction.
      *
-     * @return false if no guard would keep them away from the uncommitted writes of that transaction
+     * @return whether the turn is now shared; false before {@link #noteWatched}, because no guard would keep those
+     *     calls away from the uncommitted writes of that transaction
      */
     boolean shareWithTask();
 

@@ -5,10 +5,11 @@ import java.util.List;
 import reactor.core.publisher.Mono;
 
 /**
- * One auto-commit request of the PostgreSQL or MySQL lock backend, such as an acquisition or a renewal.
+ * One self-committing request of the PostgreSQL or MySQL lock backend, such as an acquisition or a renewal.
  *
  * <p>{@link BackendConnections} chooses the connection and calls one of the two {@code on} methods, on any thread. Both
- * methods must read the whole reply before they emit its rows.
+ * methods must read the whole reply before they emit its rows. A call on the pool can be sent again after a lost
+ * connection, so it must be idempotent.
  */
 public interface BackendCall<T> {
     /** The lock name for calls that concern no single lock. */

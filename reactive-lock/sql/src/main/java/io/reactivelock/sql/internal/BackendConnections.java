@@ -18,9 +18,10 @@ import reactor.util.retry.Retry;
  * Runs the calls of the PostgreSQL or MySQL lock backend, with a reply timeout. A call on the pool is retried after a
  * lost connection. Each backend has a subclass that classifies its database's errors.
  *
- * <p>Most calls borrow a connection from the application's pool. Renewals and notifications use a
- * {@link DedicatedConnection}, because they must not wait for an exhausted pool. A call that has been sent runs to
- * completion even if its subscriber cancels. This class is thread-safe and does not block.
+ * <p>Most calls borrow a connection from the application's pool. Renewal batches, notifications and urgent hand-off
+ * claims use a {@link DedicatedConnection}, because they must not wait for an exhausted pool. Each instance has one;
+ * MySQL uses separate instances for notifications and schema creation. A call that has been sent runs until its reply
+ * or timeout even if its subscriber cancels. This class is thread-safe and does not block.
  */
 public abstract class BackendConnections {
     private static final Logger LOG = Loggers.getLogger(BackendConnections.class);
@@ -79,8 +80,9 @@ public abstract class BackendConnections {
     }
 
     /**
-     * Validates the pool's idle connections if a connection that timed out has unacknowledged packets. A timeout alone
-     * is not enough: on a paused or busy server, the validation would time out too and empty the pool. (G14)
+     * Starts to validate the pool's idle connections in the background if a connection that timed out has
+     * unacknowledged packets. A timeout alone is not enough: on a paused or busy server, the validation would time out
+     * too and empty the pool. (G14)
      */
     private Mono<Void> checkForPacketLoss(Connection timedOut) {
         return Mono.justOrEmpty(PooledConnections.socket(timedOut))
@@ -103,8 +105,9 @@ public abstract class BackendConnections {
     }
 
     /**
-     * Retries a call whose connection was lost. The first request may have committed, so any failure of the retry is
-     * reported as an {@code IOException}, which stands for an unknown outcome. (A4)
+     * Retries a call whose connection was lost. All retries together get one reply timeout. The first request may have
+     * committed, so any failure of the retry is reported as an {@code IOException}, which stands for an unknown
+     * outcome. (A4)
      */
     private <T> Mono<T> retry(Mono<T> attempt, Throwable lost) {
         return attempt.retryWhen(
@@ -128,8 +131,9 @@ public abstract class BackendConnections {
     }
 
     /**
-     * Runs {@link #interrupt} after the earlier interrupts, and waits briefly for it. The closed connection keeps its
-     * slot in the pool until then, so that calls cannot abandon sessions faster than a slow server terminates them.
+     * Queues an {@link #interrupt}, and completes when it has ended or has run for a short time. The next one then
+     * starts, so slow interrupts overlap. A closed pooled connection keeps its slot until then, which limits the rate
+     * at which calls abandon sessions on a slow server.
      */
     private Mono<Void> queueInterrupt(Connection closed) {
         return interruptQueue.enqueue(ConnectionTemplate.startInterrupt(Mono.defer(() -> interrupt(closed))));
@@ -159,7 +163,7 @@ public abstract class BackendConnections {
         return translateErrors(BackendCall.NO_LOCK, dedicated.get());
     }
 
-    /** Closes the dedicated connection. */
+    /** Closes the dedicated connection permanently. Calls on the pool remain possible. */
     public final Mono<Void> close() {
         return dedicated.close();
     }

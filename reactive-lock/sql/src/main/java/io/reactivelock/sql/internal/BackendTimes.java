@@ -13,7 +13,10 @@ import java.time.Duration;
 public record BackendTimes(Duration claimTime, Duration replyTimeout) {
     public static final BackendTimes DEFAULT = new BackendTimes(Duration.ofSeconds(1), Duration.ofSeconds(5));
 
-    /** How many times per claim time a waiter without notifications polls, so that it does not miss a hand-off. */
+    /**
+     * The minimum number of times per claim time that a waiter without notifications polls, so that it does not miss a
+     * hand-off.
+     */
     private static final int POLLS_PER_CLAIM_TIME = 8;
 
     public BackendTimes {
@@ -34,7 +37,10 @@ public record BackendTimes(Duration claimTime, Duration replyTimeout) {
         return min(claimTime, leaseTime);
     }
 
-    /** Returns the polling interval for a waiter that gets no notifications from the database. (F8) */
+    /**
+     * Returns the polling interval for a waiter that gets no notifications from the database: an eighth of the claim
+     * time, but at most {@code checkInterval}. (F8)
+     */
     public Duration polling(Duration checkInterval) {
         return min(claimTime.dividedBy(POLLS_PER_CLAIM_TIME), checkInterval);
     }

@@ -38,7 +38,10 @@ public abstract class Borrowed {
         return Mono.firstWithSignal(cancellation().then(Mono.<T>empty()), work);
     }
 
-    /** Marks a connection that was borrowed with an open transaction as unusable, and returns the error. (E5) */
+    /**
+     * Marks the connection as unusable, and returns the error for a transaction that an earlier borrower left open. The
+     * caller must have detected that transaction. (E5)
+     */
     public final ForeignTransactionException foreignTransaction() {
         markUnusable();
         return new ForeignTransactionException();

@@ -26,14 +26,18 @@ public final class BorrowedConnection extends Borrowed {
         return connection;
     }
 
-    /** Returns the statements, or a {@link ForeignTransactionException} if a transaction is open at this moment. */
+    /**
+     * Returns the statements if the driver reports auto-commit now, rather than on subscription. Otherwise it marks the
+     * connection as unusable, and the result fails with a {@link ForeignTransactionException}.
+     */
     public <T> Mono<T> unlessInTransaction(Mono<T> statements) {
         return connection.isAutoCommit() ? statements : Mono.error(foreignTransaction());
     }
 
     /**
-     * Runs an auto-commit statement. The mode is checked afterwards too, because the driver only learns of a foreign
-     * transaction from the server's reply.
+     * Runs a statement as {@link #unlessInTransaction} does, without turning auto-commit on. The mode is checked
+     * afterwards too, because the driver only learns of a foreign transaction from the server's reply. If that check
+     * fails, its error replaces the statement's result or error.
      */
     public <T> Mono<T> inAutoCommit(Mono<T> statement) {
         return unlessInTransaction(statement)

@@ -13,9 +13,9 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Borrows a connection, runs work on it, releases the connection, and then signals the result. The SQL lock backends
- * and guards use it for all drivers. It is thread-safe, and the work starts on the thread that delivers the connection.
- * (G7)
+ * Borrows a connection, runs work on it, releases the connection, and then signals the result. A missed deadline is
+ * signalled without waiting for the release. The SQL lock backends and guards use this class for all drivers. It is
+ * thread-safe, and the work starts on the thread that delivers the connection. (G7)
  *
  * <p>{@code Mono.usingWhen} leaks a connection when a cancellation races with its arrival, as does every operator that
  * may drop a value. This class therefore cancels neither the pool's request nor the work. A connection that arrives
@@ -31,10 +31,13 @@ public class ConnectionTemplate<B extends Borrowed> {
      */
     private static final Pattern DEAD_CONNECTION = Pattern.compile("validation failed|[Cc]onnection is close");
 
-    /** Limits the retries after dead connections. Each one evicts a connection, and few pools have this many. */
+    /**
+     * Limits the retries after dead connections, and the repeated tests of idle ones. Each dead connection is evicted,
+     * and few pools have this many.
+     */
     static final int MAX_DEAD_CONNECTIONS = 64;
 
-    /** How long {@link #startInterrupt} waits, and so how long an abandoned connection keeps its slot in the pool. */
+    /** How long {@link #startInterrupt} waits at most. An abandoned connection keeps its pool slot meanwhile. */
     private static final Duration INTERRUPT_WAIT = Duration.ofMillis(500);
 
     /** Limits a whole interrupt. It opens a connection, which can take longer than a short reply timeout. */
@@ -49,7 +52,8 @@ public class ConnectionTemplate<B extends Borrowed> {
      * Creates a template for one source of connections.
      *
      * @param acquire borrows one connection for each subscription
-     * @param timeouts limits the wait for a connection, which then fails with a {@link NoConnectionException}
+     * @param timeouts limits the wait for a connection, and separately any work with a deadline. A timeout or error
+     *     while borrowing becomes a {@link NoConnectionException}.
      */
     public ConnectionTemplate(Mono<B> acquire, ReplyTimeouts timeouts) {
         this.acquire = acquire;
@@ -223,7 +227,10 @@ public class ConnectionTemplate<B extends Borrowed> {
             }
         }
 
-        /** Releases the connection. The deadline ends first, so that it cannot close the next borrower's connection. */
+        /**
+         * Releases the connection, and then signals the outcome unless the call has timed out or been cancelled. The
+         * deadline ends first, so that it cannot close the next borrower's connection.
+         */
         private void finish(B connection, @Nullable Throwable error) {
             if (end(State.WORKING)) {
                 connection.release(context, () -> signal(connection, error));
@@ -246,6 +253,7 @@ public class ConnectionTemplate<B extends Borrowed> {
             }
         }
 
+        /** Moves from the given state to {@code ENDED} and stops its timeout. Returns false in any other state. */
         private boolean end(State from) {
             if (!state.compareAndSet(from, State.ENDED)) {
                 return false;

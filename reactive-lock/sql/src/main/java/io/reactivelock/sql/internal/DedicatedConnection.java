@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The one connection that a lock backend keeps outside the application's pool, so that renewals and notifications never
- * wait for that pool. {@link BackendConnections} owns it. Thread-safe. (B8)
+ * A connection that a lock backend keeps for itself, so that calls such as renewal batches need not wait for the
+ * application's pool. Each {@link BackendConnections} owns one, and the MySQL backend has several of those.
+ * Thread-safe. (B8)
  *
  * <p>The connection opens on first use, and again after it has become unusable. Concurrent callers share one connection
  * attempt.
@@ -55,7 +56,10 @@ public final class DedicatedConnection {
         this.isUnusable = isUnusable;
     }
 
-    /** Emits the connection, after replacing a closed one, or fails with a {@link NoConnectionException}. */
+    /**
+     * Emits the connection, after opening it or replacing a closed one if necessary, or fails with a
+     * {@link NoConnectionException}.
+     */
     public Mono<Connection> get() {
         Mono<Connection> opened = Mono.fromFuture(this::currentOrOpen, true);
         Mono<Connection> valid = opened.flatMap(connection -> Mono.from(connection.validate(ValidationDepth.LOCAL))
@@ -67,7 +71,8 @@ public final class DedicatedConnection {
 
     /**
      * Queues a statement on a connection from {@link #get}. Its timeout starts when it leaves the queue. Cancelling
-     * does not stop the statement.
+     * does not stop the statement, even while it is queued. An error that makes the connection unusable closes it, and
+     * statements queued for it do not move to its replacement.
      */
     public <T> Mono<T> send(Connection connection, Mono<T> statement) {
         Mono<T> answered = timeouts.limit(statement)
@@ -83,7 +88,10 @@ public final class DedicatedConnection {
         return Mono.error(error);
     }
 
-    /** Returns the current connection attempt, and starts a new one if there is none or the last one failed. */
+    /**
+     * Returns the current connection attempt, and starts a new one if there is none or the last one failed. After
+     * {@link #close}, it returns a failed attempt instead.
+     */
     private CompletableFuture<Connection> currentOrOpen() {
         while (true) {
             CompletableFuture<Connection> existing = current.get();
@@ -115,7 +123,7 @@ public final class DedicatedConnection {
                         attempt::completeExceptionally);
     }
 
-    /** Closes an unusable connection. The next call opens a new one. */
+    /** Closes an unusable connection. If it was still the current one, the next {@link #get} opens a new one. */
     private Mono<Void> discard(Connection connection) {
         return Mono.defer(() -> {
             CompletableFuture<Connection> existing = current.get();

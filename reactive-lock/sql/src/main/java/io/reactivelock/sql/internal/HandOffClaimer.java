@@ -18,12 +18,13 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * Sends the lock attempts of queued waiters for the PostgreSQL and MySQL backends, and falls back to the dedicated
- * connection when a busy pool would make a waiter miss its hand-off. Thread-safe. (F3)
+ * connection when a busy pool would make a waiter miss its hand-off. Each backend has one instance. Thread-safe. (F3)
  *
  * <p>In a hand-off, the database reserves a released lock for the next waiter, which must claim it with another attempt
- * within the claim time. The wait for a pooled connection can be longer than that. After an eighth of the claim time,
- * such an attempt therefore also queues for the dedicated connection. Only the connection that is available first sends
- * the attempt, because a late duplicate could acquire the lock again after its release.
+ * within the claim time. The wait for a pooled connection can be longer than that. An attempt that has waited for an
+ * eighth of the claim time with a known hand-off therefore also queues for the dedicated connection. Without a hand-off
+ * signal, it uses only the pool. Only the connection that is available first sends the attempt, because a late
+ * duplicate could acquire the lock again after its release.
  */
 public final class HandOffClaimer {
     /** Divides the claim time to get the delay before the fallback to the dedicated connection. */
@@ -49,8 +50,8 @@ public final class HandOffClaimer {
     }
 
     /**
-     * Records a hand-off. Call it for each notification before the lock client sees it. A hand-off without a server
-     * time is ignored, because it only tells the waiter to queue again.
+     * Records a hand-off, and ignores other signals. Call it for each notification before the lock client sees it. A
+     * hand-off without a server time is ignored, because it only tells the waiter to queue again.
      */
     public void onSignal(WaitSignal signal) {
         if (signal instanceof WaitSignal.HandOff handOff
@@ -60,8 +61,9 @@ public final class HandOffClaimer {
     }
 
     /**
-     * Remembers the hand-off for the holder's next attempt, and returns the sink that notifies its pending attempt.
-     * Both are needed, because the server may have answered the pending attempt before the hand-off.
+     * Remembers the hand-off for the holder's next attempt, and returns the sink that notifies its pending attempt, or
+     * an unused sink if it has none. Remembering is needed even with a pending attempt, which may be answered before
+     * the hand-off.
      */
     private synchronized Sinks.Empty<Void> recordHandOff(Holder holder) {
         if (unclaimed.add(holder) && unclaimed.size() > MAX_UNCLAIMED) {
@@ -72,7 +74,7 @@ public final class HandOffClaimer {
     }
 
     /**
-     * Sends an attempt that joins the queue.
+     * Sends an attempt that acquires the lock, claims its hand-off, or else joins or stays in the database's queue.
      *
      * @param dedicated creates the same attempt for the dedicated connection, whose settings may differ from the pool's
      */
@@ -135,7 +137,8 @@ public final class HandOffClaimer {
 
         /**
          * Waits for the route's connection, and sends the call unless the other route was faster. A failure to borrow
-         * from the pool fails the attempt, while a failure to open the dedicated connection leaves it to the pool.
+         * from the pool fails the attempt, unless the dedicated connection has already taken it. A failure to open the
+         * dedicated connection leaves it to the pool.
          *
          * <p>A reply on the dedicated connection moves to another thread, because it starts the application's work,
          * which must not delay renewals. (B8)

@@ -15,14 +15,15 @@ import reactor.util.Loggers;
  * appears to be dead. A failover or an expired NAT entry usually breaks the whole pool, and each dead connection would
  * otherwise cost one caller a full timeout. Thread-safe. (G14)
  *
- * <p>A test that gets no quick reply keeps its connection, so the next test borrows a different one. Validation stops
- * at the first test that ends quickly. At most one test for each group of connections waits for the pool at a time.
+ * <p>A test that gets no quick reply keeps its connection, so the next test borrows a different one. Validation of a
+ * group of connections stops at the first test that ends quickly, even with an error, or cannot borrow a connection,
+ * and at the latest after a fixed number of tests. At most one test for each group waits for the pool at a time.
  */
 public final class IdleConnectionValidator {
 
     private static final Logger LOG = Loggers.getLogger(IdleConnectionValidator.class);
 
-    /** How long a test may run before the next one starts alongside it. */
+    /** How long a test may hold its connection before the next one starts alongside it. */
     private static final Duration QUICK_REPLY = Duration.ofMillis(100);
 
     private final Supplier<List<Test>> tests;
@@ -60,7 +61,10 @@ public final class IdleConnectionValidator {
         }
     }
 
-    /** Starts one test, and emits whether its connection has failed to answer quickly. */
+    /**
+     * Starts one test, and emits true if it is still running {@link #QUICK_REPLY} after it got its connection. Emits
+     * false if it ends earlier, even with an error.
+     */
     private static Mono<Boolean> testNextConnection(Test test) {
         Sinks.One<Boolean> isSlow = Sinks.one();
         test.start(() -> Mono.delay(QUICK_REPLY).subscribe(late -> isSlow.tryEmitValue(true)))

@@ -9,7 +9,8 @@ import reactor.util.context.Context;
 
 /**
  * The operator behind {@link ReplyTimeouts#limit}. Like {@code Mono.timeout}, it cancels a slow source and signals a
- * {@code TimeoutException} on the timer's thread. Unlike that operator, it schedules no task for each subscription.
+ * {@code TimeoutException} on the timer's thread. Unlike that operator, it schedules no task for each subscription. A
+ * late value or error is dropped without a call to Reactor's hooks.
  */
 final class MonoReplyTimeout<T> extends MonoOperator<T, T> {
     private final ReplyTimeouts timeouts;

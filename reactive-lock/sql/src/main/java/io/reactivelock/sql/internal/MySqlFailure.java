@@ -7,15 +7,15 @@ import java.util.function.ToIntFunction;
  * Classifies MySQL and MariaDB errors, so that the lock backend and the guard know whether a statement may have taken
  * effect, and whether its connection is still usable.
  *
- * <p>Only the error number counts. r2dbc-mysql 1.4.3 and r2dbc-mariadb 1.4.2 disagree on the exception classes, and one
- * of them reports no SQLSTATE for {@code SIGNAL}.
+ * <p>Only the error number decides the kind, and an unlisted number is {@link #PERMANENT}. r2dbc-mysql 1.4.3 and
+ * r2dbc-mariadb 1.4.2 disagree on the exception classes, and one of them reports no SQLSTATE for {@code SIGNAL}.
  */
 public enum MySqlFailure {
     /** The statement had no effect, and fails until something is repaired. */
     PERMANENT,
     /** The statement had no effect, and may succeed later. A deadlock or a conflict ends the whole transaction. */
     TRANSIENT,
-    /** The statement had no effect, because this server does not accept writes. */
+    /** The statement had no effect, because this server or session does not accept writes. */
     NOT_PRIMARY,
     /** The statement had no effect, because the connection arrived with an open transaction. */
     FOREIGN_TRANSACTION,
@@ -31,7 +31,10 @@ public enum MySqlFailure {
     EXHAUSTED,
     /** The statement had no effect, because the server had closed the idle session. */
     CLOSED_IDLE,
-    /** The reply is missing, or the server terminated the session. The statement may have committed. */
+    /**
+     * The error has no server error number, or reports a failure of the network, a proxy, the session or the commit.
+     * The statement may have committed.
+     */
     UNKNOWN;
 
     private static final int TABLE_EXISTS = 1050;
@@ -70,15 +73,18 @@ public enum MySqlFailure {
         return this != PERMANENT && this != TRANSIENT;
     }
 
-    /** Returns whether a failure of this kind means that the connection is already lost. */
+    /**
+     * Returns whether a failure of this kind can mean that the connection is already lost. {@link #UNKNOWN} also covers
+     * timeouts and other errors on an open connection.
+     */
     public boolean isLoss() {
         return this == UNKNOWN || this == CLOSED_IDLE;
     }
 
     /**
-     * Returns whether the server has rejected the user, password or database, so that a retry cannot help. The causes
-     * and messages are checked too, because r2dbc-mariadb 1.4.2 wraps the server's error, and drops its number during
-     * MySQL's default authentication.
+     * Returns whether the server has rejected the login, for example its user, password, host or database, so that a
+     * retry cannot help. The causes and messages are checked too, because r2dbc-mariadb 1.4.2 wraps the server's error,
+     * and drops its number during MySQL's default authentication.
      *
      * @param numbers reads the error number from a driver's exception
      */
@@ -92,7 +98,7 @@ public enum MySqlFailure {
         };
     }
 
-    /** Returns whether the user lacks a privilege on a database, table, column or procedure. */
+    /** Returns whether the user lacks a global privilege, or one on a database, table, column or procedure. */
     public static boolean isDenied(Throwable failure) {
         return switch (number(failure)) {
             case 1044, 1142, 1143, 1227, 1370, 1419 -> true;
@@ -108,12 +114,15 @@ public enum MySqlFailure {
         };
     }
 
-    /** Returns whether another session has created the table or procedure first. */
+    /** Returns whether the table or procedure to be created already exists. */
     public static boolean isDuplicateObject(Throwable failure) {
         return number(failure) == TABLE_EXISTS || number(failure) == PROCEDURE_EXISTS;
     }
 
-    /** Returns the server's error number, or 0 if there is none. */
+    /**
+     * Returns the positive error code of an {@link R2dbcException}, and otherwise 0, even for a JDBC exception. Causes
+     * are not searched.
+     */
     public static int number(Throwable failure) {
         return failure instanceof R2dbcException driverError ? Math.max(0, driverError.getErrorCode()) : 0;
     }

@@ -15,8 +15,8 @@ import reactor.core.publisher.Mono;
  * auto-commit on for the statements of the lock backend and the guard. Thread-safe.
  *
  * <p>Each session is queried on first use, because the driver's view is unreliable: MySQL reports auto-commit to a new
- * connection even if the server's default is {@code autocommit = 0}. A {@code session} parameter is the weak cache key.
- * It must be the same object for all borrowers of a physical connection.
+ * connection even if the server's default is {@code autocommit = 0}. A {@code session} parameter is the weak key of the
+ * process-wide cache. It must be the same object for all borrowers of a physical connection.
  */
 public final class MySqlSessions {
     /** Turns auto-commit off again. Send it before releasing a connection that {@link #toAutoCommit} has changed. */
@@ -63,15 +63,15 @@ public final class MySqlSessions {
 
     private MySqlSessions() {}
 
-    /** Returns whether the session was in auto-commit mode when it was last queried, or false if it never was. */
+    /** Returns whether the session was in auto-commit mode when it was last queried, or false if nothing is cached. */
     public static boolean isKnownToAutoCommit(Object session) {
         Settings cached = CACHE.get(session);
         return cached != null && cached.isAutoCommit();
     }
 
     /**
-     * Queries the session's settings unless they are cached. Fails with a {@link StatementLogException} if
-     * {@code binlog_format} is {@code STATEMENT}.
+     * Queries the session's settings unless they are cached. Fails with a {@link StatementLogException} if the query
+     * finds the binary log enabled with {@code binlog_format = STATEMENT}.
      *
      * @param send runs a statement on the session, and emits the first column of its rows
      */
@@ -81,7 +81,8 @@ public final class MySqlSessions {
 
     /**
      * Turns auto-commit on, and emits whether it was off. Fails with {@link #TRANSACTION_IN_PROGRESS} if it has to
-     * change the mode while a transaction is open.
+     * change the mode while a transaction is open. It may query the settings first, and so can also fail like
+     * {@link #loadSettings}. The cache keeps the mode from before the change.
      *
      * @param isReportedOff whether the driver sees no auto-commit, or an open transaction
      */
@@ -115,7 +116,10 @@ public final class MySqlSessions {
         return firstAddress(session).filter(address -> address.session() == handshakeSessionId);
     }
 
-    /** Returns the cached address. A proxy may since have given that session to another client. */
+    /**
+     * Returns the address from the latest settings query, or empty if none is cached. A proxy may since have given that
+     * session to another client.
+     */
     public static Optional<MySqlAddress> firstAddress(Object session) {
         return Optional.ofNullable(CACHE.get(session)).map(Settings::address);
     }

@@ -38,7 +38,8 @@ final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnectio
     }
 
     /**
-     * Like {@link #withDeadline(Function)}, with two callbacks for a timeout. Neither may fail.
+     * Like {@link #withDeadline(Function)}, with two callbacks for a timeout. Neither may fail. The caller gets its
+     * {@code TimeoutException} without waiting for them to complete.
      *
      * @param beforeAbort checks for lost packets while the socket is still open; must be quick
      * @param afterAbort tries to stop the statement on the server, before the pool may replace the connection

@@ -23,7 +23,7 @@ public final class RecentNames {
         slots.set(slot(hash), hash);
     }
 
-    /** Forgets the name, and returns whether it was known. */
+    /** Forgets the name's hash, and returns whether it was present. Another name may have added the same hash. */
     public boolean remove(String name) {
         int hash = hash(name);
         return slots.compareAndSet(slot(hash), hash, EMPTY);

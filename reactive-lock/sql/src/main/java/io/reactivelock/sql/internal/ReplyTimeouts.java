@@ -77,14 +77,17 @@ public final class ReplyTimeouts {
         return new TimeoutException("no reply within " + Texts.duration(length));
     }
 
-    /** Begins a wait, unless it has already ended. */
+    /** Begins a wait, unless it has already ended. Call it at most once for each wait. */
     public void begin(Wait wait) {
         if (append(wait)) {
             arm(length.toNanos());
         }
     }
 
-    /** Ends a wait. Returns false if it has already expired or ended, so exactly one caller decides the outcome. */
+    /**
+     * Ends a wait, even one that has not begun. Returns false if it has already expired or ended, so exactly one caller
+     * decides the outcome.
+     */
     public synchronized boolean end(Wait wait) {
         boolean first = !wait.ended;
         wait.ended = true;
@@ -114,7 +117,7 @@ public final class ReplyTimeouts {
         }
     }
 
-    /** Adds a wait to the list, and returns whether the caller must arm the timer. */
+    /** Adds a wait to the list unless it has ended, and returns whether the caller must arm the timer. */
     private synchronized boolean append(Wait wait) {
         if (wait.ended) {
             return false;
@@ -141,12 +144,13 @@ public final class ReplyTimeouts {
         }
     }
 
+    /** Ends and returns the oldest wait if it is due, and otherwise returns null. */
     private synchronized @Nullable Wait pollExpired(long now) {
         Wait oldest = sentinel.next;
         return oldest != sentinel && oldest.deadline - now <= 0 && end(oldest) ? oldest : null;
     }
 
-    /** Returns the time until the next deadline, or disarms the timer and returns -1 if the list is empty. */
+    /** Returns the time until the next deadline, at least 0. For an empty list, disarms the timer and returns -1. */
     private synchronized long nanosUntilNextDeadline(long now) {
         armed = sentinel.next != sentinel;
         return armed ? Math.max(0, sentinel.next.deadline - now) : -1;

@@ -11,8 +11,9 @@ import reactor.util.Loggers;
 
 /**
  * The executor on which the guard and the JDBC lock backend run blocking JDBC calls. If the process cannot start
- * another thread, it retries the task until it can. A dropped task would never release its connection, so the
- * connection pool would stay exhausted after the shortage. Thread-safe.
+ * another thread, which shows as an {@code OutOfMemoryError}, it resubmits the task in the background until it can. A
+ * task that runs and fails is not retried. A dropped task would never release its connection, so the connection pool
+ * would stay exhausted after the shortage. Thread-safe.
  *
  * @param delegate an executor without a queue, which starts a thread if none is idle
  */

@@ -14,9 +14,10 @@ import reactor.core.publisher.Mono;
  * cannot make the other leases expire. Subclasses supply the SQL. Thread-safe. (B8)
  *
  * <p>The batch runs on the dedicated connection and skips locked rows. The row of a contended lock may hardly ever be
- * free, so each skipped lease then waits for its row on a pooled connection. Only one lease waits at a time, so that
- * locked rows cannot exhaust the pool. Meanwhile the skipped leases of other batches fail with a transient error, and
- * the lock client retries them.
+ * free, so each skipped lease then waits for its row on a pooled connection. Only one lease per instance waits at a
+ * time, so that locked rows cannot exhaust the pool; locks and permits have separate instances. Meanwhile another batch
+ * with skipped leases emits its other results and then fails with a transient error, and the lock client retries the
+ * skipped ones.
  */
 public abstract class RowRenewal {
     /** Whether a batch is currently renewing its skipped leases on the pool. */
@@ -38,6 +39,7 @@ public abstract class RowRenewal {
     /** Renews one lease on a pooled connection, waiting for its row lock. Emits false if the lease is lost. */
     protected abstract Mono<Boolean> renewLockedRow(Renewal due);
 
+    /** Renews the leases, and emits the results of skipped ones last. An error leaves the rest without a result. */
     public final Flux<RenewalResult> renew(List<Renewal> renewals) {
         if (renewals.isEmpty()) {
             return Flux.empty();

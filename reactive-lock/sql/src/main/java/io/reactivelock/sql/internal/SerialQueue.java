@@ -14,7 +14,8 @@ public final class SerialQueue {
 
     /**
      * Subscribes to the task after all earlier tasks have terminated. If a waiting task is cancelled, it never runs,
-     * and its successors still wait for the earlier tasks.
+     * and its successors still wait for the earlier tasks. If a running task is cancelled, the next one starts at once.
+     * A task's error does not affect its successors.
      */
     public <T> Mono<T> enqueue(Mono<T> task) {
         return Mono.defer(() -> {

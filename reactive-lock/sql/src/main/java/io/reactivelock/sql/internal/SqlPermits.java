@@ -21,7 +21,7 @@ public abstract class SqlPermits implements LockBackend, WaitQueue {
         this.locks = locks;
     }
 
-    /** Removes a waiter from the queue, which the release statement does too. */
+    /** Removes a waiter from the queue with the release statement, which also frees any permits granted to it. */
     @Override
     public final Mono<Void> leave(String name, Holder holder) {
         return release(name, holder).then();
@@ -33,8 +33,8 @@ public abstract class SqlPermits implements LockBackend, WaitQueue {
     }
 
     /**
-     * Runs the lock backend's cleanup, which also deletes unused permit rows. With a prefix it does nothing, because a
-     * prefix selects only exclusive locks.
+     * Runs the lock backend's cleanup, which also deletes unused permit rows. Emits whether another call may delete
+     * more. With a non-empty prefix it only emits false, because a prefix selects only exclusive locks.
      */
     @Override
     public final Mono<Boolean> forgetUnused(String prefix, Duration unused) {

@@ -17,8 +17,9 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs the statements of the SQL Server lock backend and guard on an R2DBC pool. It limits the waits for a connection,
- * a row lock and a reply, and evicts broken connections. This class is thread-safe and does not block. (G10)
+ * Runs the statements of the SQL Server lock backend and guard on an R2DBC pool. It limits the waits for a connection
+ * and a reply, and evicts broken connections. Only {@link #send} also sets the lock timeout. This class is thread-safe
+ * and does not block. (G10)
  */
 public final class SqlServerConnections {
     private final R2dbcConnectionTemplate template;
@@ -36,8 +37,9 @@ public final class SqlServerConnections {
     }
 
     /**
-     * Runs work on a borrowed connection. A cancellation discards the connection, because a statement or a transaction
-     * may still be open.
+     * Runs work on a borrowed connection, without a deadline; {@link #rows} limits each statement. A cancellation
+     * during the work discards the connection, because a statement or a transaction may still be open. So does an error
+     * for which {@link SqlServerFailure#endsConnection} holds.
      */
     public <T> Mono<T> use(Function<Connection, Mono<T>> work) {
         return template.withConnection(
@@ -70,7 +72,10 @@ public final class SqlServerConnections {
                 .then();
     }
 
-    /** Runs {@code IF ... CREATE TABLE}, which is not atomic: another instance may create the table in between. */
+    /**
+     * Runs {@code IF ... CREATE TABLE}, which is not atomic: another instance may create the table in between. The
+     * resulting error is ignored.
+     */
     public Mono<Void> createTable(String sql) {
         return execute(sql).onErrorComplete(SqlServerFailure::isDuplicateTable);
     }
@@ -92,7 +97,10 @@ public final class SqlServerConnections {
                         e -> new R2dbcTimeoutException("no reply within " + Texts.duration(timeouts.length()), e));
     }
 
-    /** Closes the physical connection, so that the server rolls back its transaction and the pool evicts it. */
+    /**
+     * Closes the physical connection, so that the server rolls back its transaction and the pool evicts it. The
+     * borrower must still release it.
+     */
     public Mono<Void> abort(Connection connection) {
         return PooledConnections.abort(connection, timeouts);
     }

@@ -4,8 +4,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A conflict with another transaction that changed the row between the read and the write. Nothing was written. A retry
- * reads the row again and may succeed.
+ * Signals that the write of a {@link VersionedWrite} affected no row. Usually another transaction changed or deleted
+ * the row after the read, and a retry may succeed. If {@link #found} equals {@link #expected}, either the write's WHERE
+ * clause is wrong, or the transaction's snapshot hides the change.
  */
 public final class VersionConflictException extends RuntimeException {
     private static final long serialVersionUID = 1L;
@@ -46,12 +47,12 @@ public final class VersionConflictException extends RuntimeException {
         return expected;
     }
 
-    /** {@return the version that was read after the failed write, or empty if the row was deleted} */
+    /** {@return the version that was read after the failed write, or empty if that read found no row} */
     public OptionalLong found() {
         return found == null ? OptionalLong.empty() : OptionalLong.of(found);
     }
 
-    /** Returns whether a retry would read another version. */
+    /** Returns whether the row is known to have changed or disappeared, so that a retry would read something else. */
     boolean isRetryable() {
         return found == null || found != expected;
     }

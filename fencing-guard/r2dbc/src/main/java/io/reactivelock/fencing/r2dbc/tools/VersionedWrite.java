@@ -16,12 +16,13 @@ import reactor.core.publisher.Mono;
 
 /**
  * Optimistic locking with a version column that rises with every write. A write succeeds only if the row has not
- * changed since the read. Otherwise it starts again after a random delay. Use it for rows that are seldom written
- * concurrently.
+ * changed since the read. Otherwise it starts again after a random delay, unless it runs in the caller's transaction.
+ * The caller's SQL must compare and increment the version. Use it for rows that are seldom written concurrently.
  *
- * <p>Each subscription is a separate call. A conflict signals {@link VersionConflictException}, and a failed connection
- * or commit signals {@link io.reactivelock.fencing.FencingGuardException}. Errors of the caller's SQL pass through
- * unchanged. Results arrive on the driver's threads. Immutable and thread-safe.
+ * <p>Each subscription is a separate call. A conflict that is not retried signals {@link VersionConflictException}, and
+ * a failed connection or commit of this class's own transaction signals
+ * {@link io.reactivelock.fencing.FencingGuardException}. Errors of the caller's SQL pass through unchanged. Results
+ * arrive on the driver's threads. Immutable and thread-safe.
  */
 @CheckReturnValue
 public final class VersionedWrite {
@@ -78,8 +79,9 @@ public final class VersionedWrite {
      * transaction, and holds no connection during the delay.
      *
      * <p>Emits the changed value after the commit, or completes empty if the row does not exist. Signals
-     * {@link VersionConflictException} if the last attempt conflicts. A cancel ends the delay, or stops the running
-     * statement on the server and rolls back.
+     * {@link VersionConflictException} if the last attempt conflicts, or at once if no row was written although the
+     * version is unchanged. A cancel ends the delay, or stops the running statement on the server and rolls back. It
+     * does not stop a commit that has begun.
      *
      * @param read emits the row with its version, or completes empty
      * @param change computes the new value for each attempt; must be quick, because the transaction is open
@@ -99,7 +101,8 @@ public final class VersionedWrite {
 
     /**
      * Makes one attempt of {@link #write(Function, UnaryOperator, BiFunction)} in the caller's transaction. After a
-     * conflict, the caller must restart the transaction, because its earlier reads may be stale too.
+     * conflict, the caller must restart the transaction, because its earlier reads may be stale too. Completes empty if
+     * the row does not exist, and neither commits nor rolls back.
      *
      * <p>MySQL's REPEATABLE READ loses no update either. There {@link VersionConflictException#found()} is the version
      * in the transaction's snapshot, unless {@code read} locks the row.
@@ -107,7 +110,8 @@ public final class VersionedWrite {
      * @param connection a connection with an open transaction at READ COMMITTED
      * @param read emits the row with its version, or completes empty
      * @param change computes the new value
-     * @param write writes the new value, and emits the number of rows
+     * @param write writes the new value if the row still has the given version, increments the version, and emits the
+     *     number of rows written
      * @param <T> type of the value
      * @return the value that was written
      */
@@ -137,7 +141,7 @@ public final class VersionedWrite {
                 .switchIfEmpty(Mono.defer(() -> conflict(found.version(), mayReadSnapshot, row))));
     }
 
-    /** Emits the new value, or completes empty if no row had the expected version. */
+    /** Computes, writes and emits the new value, or completes empty if the write reports no affected row. */
     private static <T> Mono<T> writeIfUnchanged(
             Connection connection,
             Versioned<T> found,
@@ -153,7 +157,7 @@ public final class VersionedWrite {
                 .next();
     }
 
-    /** Reads the row again, and fails with a conflict that reports its current version. */
+    /** Reads the row again, and fails with a conflict that reports the version of that read. */
     private static <T> Mono<T> conflict(long expected, boolean mayReadSnapshot, Mono<Versioned<T>> row) {
         return row.map(Versioned::version)
                 .map(now -> mayReadSnapshot && now == expected
