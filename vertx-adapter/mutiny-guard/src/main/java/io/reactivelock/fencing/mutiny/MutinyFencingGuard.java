@@ -14,6 +14,7 @@ import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.mutiny.internal.Bridge;
 import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
@@ -32,6 +33,7 @@ import java.util.WeakHashMap;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -396,18 +398,18 @@ public final class MutinyFencingGuard {
 
     private <T> Multi<T> grantMany(
             MutinyLockClient locks, GrantRetry retry, Function<MutinyLease, Multi<? extends T>> work) {
-        return locks.<T>withLockMany(
-                        retry.request(),
-                        lease -> advanceOnce(lease)
-                                .onFailure()
-                                .transform(retry::advanceFailed)
-                                .onItem()
-                                .<T>transformToMulti(advanced -> lease.isValid()
-                                        ? work.apply(lease)
-                                        : Multi.createFrom().<T>empty()))
+        return locks.<T>withLockMany(retry.request(), lease -> advanceThenMany(lease, retry, work))
                 .onFailure()
                 .recoverWithMulti(failure -> retry.<Multi<? extends T>>failed(
                         failure, next -> this.<T>grantMany(locks, next, work), Multi.createFrom()::failure));
+    }
+
+    /** Avoids {@code transformToMulti}, which in Mutiny 3.3 misses a cancellation while it subscribes to the work. */
+    private <T> Multi<T> advanceThenMany(
+            MutinyLease lease, GrantRetry retry, Function<MutinyLease, Multi<? extends T>> work) {
+        return Bridge.multi(Bridge.mono(advanceOnce(lease))
+                .onErrorMap(retry::advanceFailed)
+                .thenMany(Flux.defer(() -> lease.isValid() ? Bridge.<T>flux(work.apply(lease)) : Flux.empty())));
     }
 
     private static <T> Uni<T> grant(

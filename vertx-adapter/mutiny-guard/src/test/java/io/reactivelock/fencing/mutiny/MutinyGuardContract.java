@@ -19,6 +19,7 @@ import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.smallrye.mutiny.helpers.test.UniAssertSubscriber;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
@@ -228,6 +229,25 @@ abstract class MutinyGuardContract {
         assertThat(await(shop.request(() -> sales.collect().asList()))).containsExactly(1, 2, 3);
         assertThat(sold()).isEqualTo(3);
         assertThat(server.heldBy(request.name())).isEmpty();
+    }
+
+    @Test
+    void withLockManyCancelsWorkThatIsStillSubscribing() {
+        CompletableFuture<Runnable> subscribing = new CompletableFuture<>();
+        CompletableFuture<Boolean> cancelled = new CompletableFuture<>();
+        Multi<Object> work = Multi.createFrom().nothing().onCancellation().invoke(() -> cancelled.complete(true));
+        Multi<Object> late =
+                Multi.createFrom().safePublisher(downstream -> subscribing.complete(() -> work.subscribe(downstream)));
+        AssertSubscriber<Object> subscriber = shop.guard
+                .withLockMany(locks, request, lease -> late)
+                .subscribe()
+                .withSubscriber(AssertSubscriber.create(1));
+        Runnable subscribe = await(Uni.createFrom().completionStage(subscribing));
+
+        subscriber.cancel();
+        subscribe.run();
+
+        assertThat(cancelled).succeedsWithin(PATIENCE);
     }
 
     @Test
