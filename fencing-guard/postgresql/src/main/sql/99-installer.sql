@@ -55,7 +55,7 @@ BEGIN
         RAISE EXCEPTION 'fencing_guard cannot be in the schema %, the first of the search_path', coalesce(v_schema, '(none)')
             USING ERRCODE = 'FG009';
     END IF;
-    IF NOT has_schema_privilege(quote_ident(v_schema), 'CREATE')
+    IF NOT has_schema_privilege(v_schema, 'CREATE')
         OR v_fence IS NOT NULL AND NOT (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = v_fence)
     THEN
         RAISE EXCEPTION 'only the owner can create or upgrade fencing_guard in schema %: role % lacks CREATE or ownership',

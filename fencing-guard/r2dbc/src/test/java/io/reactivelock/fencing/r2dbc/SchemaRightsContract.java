@@ -137,4 +137,18 @@ public abstract class SchemaRightsContract extends GuardContract<Database> {
                 "cannot be in the schema");
         database.execute("DROP SCHEMA \"" + odd + "\"");
     }
+
+    @Test
+    void worksInASchemaWhoseNameNeedsQuotes() {
+        String quoted = database.quoted("My-" + database.schema());
+        database.execute("CREATE SCHEMA " + quoted);
+        GuardSubject other = opened(database, Map.of("search_path", quoted));
+
+        await(other.createSchema());
+        await(other.advance("order:1", token));
+
+        assertThat(database.number("SELECT max(token) FROM " + quoted + ".fencing_guard"))
+                .isEqualTo(33);
+        database.execute("DROP SCHEMA " + quoted + " CASCADE");
+    }
 }

@@ -611,7 +611,7 @@ BEGIN
         RAISE EXCEPTION 'cannot create reactive_lock in schema %; put another schema first in the search_path',
             coalesce(v_schema, '(none)') USING ERRCODE = 'RL003';
     END IF;
-    IF NOT has_schema_privilege(quote_ident(v_schema), 'CREATE')
+    IF NOT has_schema_privilege(v_schema, 'CREATE')
         OR v_table IS NOT NULL AND NOT (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = v_table)
     THEN
         RAISE EXCEPTION 'only the owner may create or upgrade reactive_lock in schema %, but the current user is %',

@@ -55,6 +55,24 @@ class PostgresEnvironmentTest {
     }
 
     @Test
+    void worksInASchemaWhoseNameNeedsQuotes() {
+        String quoted = "\"My-" + fixture.schema + '"';
+        fixture.execute("CREATE SCHEMA " + quoted);
+        PostgresLockBackend backend = PostgresLockBackend.create(
+                        fixture.factory(fixture.server.host(), fixture.server.port(), Map.of("schema", quoted)))
+                .replyTimeout(PATIENCE);
+
+        backend.createSchema().block(PATIENCE);
+
+        assertThat(get(backend.tryAcquire(command("a", holder())))).isInstanceOf(Granted.class);
+        assertThat(fixture.tryAcquire("a", holder()))
+                .as("the other schema's lock")
+                .isInstanceOf(Granted.class);
+        backend.close().block(PATIENCE);
+        fixture.execute("DROP SCHEMA " + quoted + " CASCADE");
+    }
+
+    @Test
     @DisplayName("concurrent clients create one schema, and keep the existing locks")
     void concurrentSchemaCreationKeepsExistingLocks() {
         Holder holder = holder();
