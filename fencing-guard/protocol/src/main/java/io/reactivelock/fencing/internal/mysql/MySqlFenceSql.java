@@ -71,14 +71,22 @@ final class MySqlFenceSql {
         return describe("write of operation '" + excerpt(operation) + "' to", resource, token);
     }
 
-    /** Returns the call that advances a fence. Send it in auto-commit. It replies with {@link #COMMITTED}. */
+    /**
+     * Returns the call that advances a fence. Send it in auto-commit. It replies with {@link #COMMITTED}, in a row of
+     * one or two columns. The arguments are literals, because with {@code cacheResultSetMetadata}, Connector/J 9.7
+     * reuses the columns of a prepared statement's first reply.
+     */
     FenceCall advance(String resource, FencingToken token) {
-        String name = MySqlArguments.resource(resource, token);
+        String call = UNLIMITED + "CALL fencing_guard_enter_one(" + lease(resource, token) + ", 'advance', "
+                + lockSeconds + ", " + graceMillis + ")";
         return new FenceCall(
-                "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
-                UNLIMITED + "CALL fencing_guard_enter_one(UNHEX(?), ?, UNHEX(?), 'advance', ?, ?)",
-                0,
-                List.of(name, token.value(), holder(token), lockSeconds, graceMillis));
+                "advance of resource '" + excerpt(resource) + "' to token " + token.value(), call, 0, List.of());
+    }
+
+    /** Returns the form of {@link #advance} for {@link MySqlSchemaFallback}. */
+    Sql olderAdvance(String resource, FencingToken token) {
+        return Sql.of("CALL fencing_guard_advance_2(" + lease(resource, token) + ", " + lockSeconds + ", " + graceMillis
+                + ")");
     }
 
     /**
@@ -223,9 +231,11 @@ final class MySqlFenceSql {
     }
 
     private static String lease(SortedMap<String, FencingToken> one) {
-        FencingToken token = one.values().iterator().next();
-        return "X'" + MySqlArguments.resource(one.firstKey(), token) + "', " + token.value() + ", X'" + holder(token)
-                + "'";
+        return lease(one.firstKey(), one.values().iterator().next());
+    }
+
+    private static String lease(String resource, FencingToken token) {
+        return "X'" + MySqlArguments.resource(resource, token) + "', " + token.value() + ", X'" + holder(token) + "'";
     }
 
     /**

@@ -126,10 +126,19 @@ final class MySqlFences implements Fences {
 
     /** Sends an advance. It commits, so a lost reply leaves the outcome unknown, but the same holder may retry. (E3) */
     private Mono<Void> advance(MonitoredSession<?> session, String resource, FencingToken token, FenceCall call) {
-        return send(session, Sql.of(call), MySqlSchemaFallback.ADVANCE)
+        return session.withRow(sendAdvance(session, resource, token, call))
+                .doOnNext(shared::reportTerminated)
                 .onErrorMap(e -> errors.translateGuardError(
                         call.what(), Stage.COMMIT, errors.ofFence(call.what(), resource, token, e)))
                 .then();
+    }
+
+    private Mono<Reply> sendAdvance(MonitoredSession<?> session, String resource, FencingToken token, FenceCall call) {
+        return shared.fallback()
+                .send(
+                        session,
+                        () -> session.send(Sql.of(call)),
+                        () -> session.send(fence.olderAdvance(resource, token)));
     }
 
     /** Calls a procedure that replies with a row, or its older version, and reports the sessions that it terminated. */
@@ -140,7 +149,7 @@ final class MySqlFences implements Fences {
     private Mono<Reply> sendCheck(
             MonitoredSession<?> session, String resource, FencingToken token, ContextView context) {
         return shared.fallback()
-                .send(session, fence.check(resource, token, lease(context, token)), MySqlSchemaFallback.CHECK);
+                .send(session, fence.check(resource, token, idleLimit(context, token)), MySqlSchemaFallback.CHECK);
     }
 
     @Override
@@ -215,7 +224,7 @@ final class MySqlFences implements Fences {
                 description,
                 transaction -> {
                     MonitoredSession<?> session = transaction.monitored();
-                    Sql begin = fence.begin(resource, token, operation, lease(transaction.context(), token));
+                    Sql begin = fence.begin(resource, token, operation, idleLimit(transaction.context(), token));
                     return send(session, begin, MySqlSchemaFallback.BEGIN)
                             .onErrorMap(e -> errors.ofFence(description, resource, token, e))
                             .map(reply -> MySqlDialect.begun(transaction, reply));
@@ -276,9 +285,8 @@ final class MySqlFences implements Fences {
             GuardTransaction<?> transaction, String description, String resource, FencingToken token) {
         MonitoredSession<?> session = transaction.monitored();
         Supplier<Mono<Reply>> quick =
-                () -> session.send(fence.quickBegin(resource, token, lease(transaction.context(), token)));
-        Supplier<Mono<Reply>> separate = () ->
-                shared.fallback().send(session, Sql.of(fence.advance(resource, token)), MySqlSchemaFallback.ADVANCE);
+                () -> session.send(fence.quickBegin(resource, token, idleLimit(transaction.context(), token)));
+        Supplier<Mono<Reply>> separate = () -> sendAdvance(session, resource, token, fence.advance(resource, token));
         return session.withRow(shared.settings()
                 .of(session, description)
                 .flatMap(server -> server.isInCluster()
@@ -315,7 +323,7 @@ final class MySqlFences implements Fences {
      * lease time, raised to one second and capped at {@code idleInTransactionTimeout}. For an unknown lease, it is that
      * timeout. (E13)
      */
-    private Duration lease(ContextView context, FencingToken token) {
+    private Duration idleLimit(ContextView context, FencingToken token) {
         return KeepAlive.of(leases, context, List.of(token), runner.options()).limit(runner.options());
     }
 

@@ -21,7 +21,6 @@ import reactor.util.Loggers;
  */
 final class MySqlSchemaFallback {
     // Each older call takes the same parameters as its counterpart in MySqlFenceSql.
-    static final String ADVANCE = "CALL fencing_guard_advance_2(UNHEX(?), ?, UNHEX(?), ?, ?)";
     static final String FENCE_OFF = "CALL fencing_guard_fence_off_2(UNHEX(?), ?, ?, ?)";
     static final String CHECK = "CALL fencing_guard_check(UNHEX(?), ?, UNHEX(?), ?, ?)";
     static final String BEGIN = "CALL fencing_guard_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))";
