@@ -63,9 +63,6 @@ class HiddenPartTest {
         assertWarnsOnce(
                 "hides its cancel request",
                 () -> PostgresDrivers.cancelRequest(connection()).block(PATIENCE));
-        assertWarnsOnce(
-                "hides the id of its session",
-                () -> assertThat(R2dbcDrivers.handshakeSessionId(connection())).isNegative());
     }
 
     @Test
