@@ -27,7 +27,7 @@ SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_T
 //
 
 -- One row per resource, with the highest token and its holder. The row with the empty name is the floor: a new resource
--- must start above it. Each check writes the last three columns. Times are in UTC.
+-- must start above it. The last three columns identify the latest check that wrote the row. Times are in UTC.
 CREATE TABLE IF NOT EXISTS fencing_guard (
     resource      VARBINARY(1536) NOT NULL PRIMARY KEY,
     token         BIGINT          NOT NULL,

@@ -27,9 +27,9 @@ END
 //
 
 -- Checks a token in the caller's transaction, and leaves no setting behind. An error replaces that transaction with a
--- read-only one, so that a caller who ignores the error cannot write. A nested lock call first sets
--- @fencing_guard_turn, because its snapshot must also show the commits of earlier nested calls, which have the same
--- token.
+-- read-only one, so that a caller who ignores the error cannot write. If another branch under the same lease has begun
+-- a write, a nested lock call first sets @fencing_guard_turn, because its snapshot must also show that branch's
+-- commits, which have the same token.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_check_2(
     p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT, p_lock_seconds INT)
 SQL SECURITY INVOKER

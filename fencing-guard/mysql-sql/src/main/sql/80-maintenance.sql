@@ -4,7 +4,7 @@
 -- resource's token must be above it.
 
 -- Changes the fences up to a token, in batches and in the order of their names. With a time, it deletes those that were
--- last advanced before it. Without one, it raises them to the next token. It waits for no fence: a batch with a fence in
+-- last advanced before it. Without one, it raises them to the next token. A batch that waits a second for a fence in
 -- use shrinks until only that fence is left, which stays as it is.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_sweep(p_up_to BIGINT, p_before DATETIME(6), OUT p_changed BIGINT)
 SQL SECURITY INVOKER
@@ -114,6 +114,7 @@ END
 -- Deletes the fences that were not advanced within the age, and leaves their highest token as the floor. An old row
 -- stays unless a younger row has a higher token, because as the floor its token could block all new resources. The
 -- floor is committed first, because each new resource waits for it. A call that was stopped can be repeated.
+-- Fences in use are skipped.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_clean_2(p_age_seconds BIGINT)
 SQL SECURITY INVOKER
 BEGIN

@@ -211,7 +211,8 @@ END
 $guard$;
 
 -- Deletes the fences that were not advanced within the age, and returns their number. It commits after each batch, so a
--- call that was stopped can be repeated. A procedure that commits can have no SET search_path.
+-- call that was stopped can be repeated. A procedure that commits can have no SET search_path. Locked fences stay, and
+-- so do those that fencing_guard_begin_cleaning keeps.
 CREATE OR REPLACE PROCEDURE guard_schema.fencing_guard3_clean(p_age interval, INOUT deleted bigint DEFAULT NULL)
 LANGUAGE plpgsql AS $guard$
 DECLARE
@@ -230,7 +231,7 @@ BEGIN
 END
 $guard$;
 
--- Has the effect of fencing_guard3_clean in one transaction. Only the owner may call it.
+-- Has the effect of fencing_guard3_clean in one transaction, but waits for locked fences. Only the owner may call it.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_clean(p_age interval) RETURNS bigint
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE

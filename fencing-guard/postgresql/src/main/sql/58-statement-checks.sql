@@ -64,7 +64,7 @@ $guard$;
 
 -- Checks an advanced token before the commit of an application's own transaction, unless that has written nothing. The
 -- shared lock lets the transactions of one holder commit side by side. The caller sets p_is_held if another transaction
--- of the holder keeps the fence locked.
+-- of the holder keeps the fence locked. PostgresFence.checkCommit offers this check; the fenced pools do not use it.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_check_commit(
     p_resource text, p_token bigint, p_holder text, p_lock_timeout integer, p_is_held boolean
 ) RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$

@@ -26,7 +26,7 @@ END
 $guard$;
 
 -- Fails as a serialisation failure if a fence has changed since the snapshot of the transaction. Only a row lock can
--- tell that.
+-- tell that. It skips a fence that another transaction has locked.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_require_fresh(p_resource text) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 BEGIN

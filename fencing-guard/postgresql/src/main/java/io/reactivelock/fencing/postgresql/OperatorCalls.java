@@ -14,8 +14,8 @@ import java.util.Optional;
 
 /**
  * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}, for drivers. Send them in
- * auto-commit. They use no function of the schema, so they need no upgrade. The methods send nothing, and throw
- * immediately for invalid arguments. Thread-safe.
+ * auto-commit. Except for {@code endStuck}, they use no function of the schema, so they need no upgrade. The methods
+ * send nothing, and throw immediately for invalid arguments. Thread-safe.
  */
 public final class OperatorCalls {
     private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) " + parameter(1, "text");
@@ -46,8 +46,8 @@ public final class OperatorCalls {
     private OperatorCalls() {}
 
     /**
-     * Returns the call that ends an earlier holder's session, if it has locked the fence and has stopped in the middle of
-     * a request or a reply. Only a holder whose lease is valid may send it. The call ends nobody if the database has
+     * Returns the call that ends an earlier holder's session, if it has locked the fence and has stopped in the middle
+     * of a request or a reply. Only a holder whose lease is valid may send it. The call ends nobody if the database has
      * the routine {@code fencing_guard_ends_no_session()}.
      *
      * @param resource the resource

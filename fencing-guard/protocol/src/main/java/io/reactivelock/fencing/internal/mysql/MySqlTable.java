@@ -59,8 +59,9 @@ record MySqlTable(String database, String name) {
      */
     void requireInnoDb(String description, List<String> columns) {
         if (columns.isEmpty()) {
-            String message = "the table is missing, or does not use InnoDB; check its name and this user's rights on"
-                    + " it, or run ALTER TABLE ... ENGINE = InnoDB";
+            String message =
+                    "the table is missing, or does not use InnoDB; check its name and this user's privileges on"
+                            + " it, or run ALTER TABLE ... ENGINE = InnoDB";
             throw MySqlErrors.permanent(description, message, null);
         }
     }

@@ -207,8 +207,9 @@ final class InstalledSchema {
                 .map(Reply::texts)
                 .onErrorResume(
                         error -> INSUFFICIENT_PRIVILEGE.equals(pool.state(error)),
-                        error -> Mono.just(List.of("Could not check the rights of the fencing guard, so compare them"
-                                + " with the page for database administrators: " + error.getMessage())))
+                        error ->
+                                Mono.just(List.of("Could not check the privileges of the fencing guard, so compare them"
+                                        + " with the page for database administrators: " + error.getMessage())))
                 .doOnNext(warnings -> warnings.forEach(this::warnOnce))
                 .then();
     }

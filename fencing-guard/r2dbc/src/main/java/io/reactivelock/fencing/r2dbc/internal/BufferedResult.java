@@ -34,6 +34,7 @@ final class BufferedResult {
 
     /** The latest error, whether terminal or of a segment. It excludes that of {@link #failRows}. */
     private volatile @Nullable Throwable failure;
+
     private volatile @Nullable Throwable rowFailure;
 
     /** A segment that retains its Netty buffer until {@link #free}. */
