@@ -4,6 +4,8 @@
 -- (its entry), and a guard transaction by the check columns of the fence row. To terminate other users' sessions, let
 -- end_entry and end_check run as an administrator, as docs/fencing-mysql.md describes. Do not grant the application
 -- CONNECTION_ADMIN or SUPER.
+--
+-- A statement that can commit by itself, such as a procedure call or DDL, is found by a second set of named locks.
 
 -- Terminates a session, unless an administrator has disabled that by creating the empty procedure
 -- fencing_guard_ends_no_session. A CALL detects that procedure, because a query of MySQL's catalogue would begin a

@@ -18,9 +18,9 @@ public interface BackendCall<T> {
     /** Returns the lock name for error messages, or {@link #NO_LOCK}. */
     String lockName();
 
-    /** Runs the call on a connection that only the backend uses. */
+    /** Runs a call that must not wait for the pool, such as a renewal batch, on a connection of the backend. */
     Mono<List<T>> on(Connection connection);
 
-    /** Runs the call on a connection from the application's pool, which may have an open transaction. */
+    /** Runs the call on a connection from the application's pool, as is usual. It may have an open transaction. */
     Mono<List<T>> on(BorrowedConnection borrowed);
 }
