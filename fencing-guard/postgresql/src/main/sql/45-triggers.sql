@@ -1,5 +1,6 @@
 -- ==== Triggers =======================================================================================================
--- Attaches the trigger functions to the table fencing_guard.
+-- Attaches the trigger functions to the table fencing_guard, so that a fence only rises, and its update waits for the
+-- transactions that have passed its entry check.
 
 -- Creates only the triggers that are missing or outdated, so that a current table is not locked. Released scripts keep
 -- a trigger as long as it has their name, function and argument. fencing_guard_rise fires only for a changed name,

@@ -7,8 +7,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * A user's single statement, combined with its token check, whose parameters are not bound yet. {@link SqlGuard}
- * returns it for the guard's {@code update} method, and the driver's guard collects the values and calls {@code run}.
+ * A user's single statement whose parameters are not bound yet. The token check is normally part of its SQL, but on
+ * MySQL the guard can fall back to running the unchanged statement in a guarded transaction. {@link SqlGuard} returns
+ * it for the guard's {@code update} method, and the driver's guard collects the values and calls {@code run}.
  * Immutable.
  *
  * @param description the description of the operation, for error messages

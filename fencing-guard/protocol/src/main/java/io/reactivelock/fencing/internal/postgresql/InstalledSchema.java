@@ -15,9 +15,10 @@ import reactor.core.publisher.Mono;
 import reactor.util.Loggers;
 
 /**
- * Inspects the guard's objects in the database of one pool: their schema, version, triggers and privileges. It also
- * chooses the routines to call, and supplies the fallback SQL for the schema of release 2026-12-31. Its queries read
- * only the system catalogues, so they work with either schema.
+ * Inspects the guard's objects in the database of one pool: their schema and version in normal use, and their triggers
+ * and privileges only for {@code verifySchema()} or {@code createSchema()}. It also chooses the routines to call, and
+ * supplies the fallback SQL for the schema of release 2026-12-31. Its queries read only the system catalogues, so they
+ * work with either schema.
  *
  * <p>{@link PostgresDialect} owns one instance, which all its sessions share. Each guard of a pool has its own.
  * Thread-safe.

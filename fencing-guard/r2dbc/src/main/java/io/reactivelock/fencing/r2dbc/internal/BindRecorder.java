@@ -23,8 +23,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * The {@link Statement} that the {@code bind} function of {@code guard.update} receives. It only records the values,
- * because the user must not reach the parameters that the guard adds, and the guard may send the update in two forms.
- * Each subscription has its own instance, on the subscribing thread.
+ * because the user must not reach the parameters that the guard adds, and on MySQL the guard may bind the values again
+ * for the fallback that {@link Update} describes. Each subscription has its own instance, on the subscribing thread.
  */
 public final class BindRecorder implements Statement {
     /** The maximum number of parameters in the wire protocols. */

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers the values that a {@link TrackedRequest} reads ahead of its subscriber's demand, and emits them in order as
- * demand arrives. The driver's thread adds values, and any thread may drain them. It serves one subscription, and has
- * no size limit of its own.
+ * demand arrives. It prevents a deadlock when the subscriber waits for a commit or another statement, which in turn
+ * waits for these values to be read. The driver's thread adds values, and any thread may drain them. It serves one
+ * subscription, and has no size limit of its own.
  */
 final class ReadAheadBuffer {
     private final Queue<Object> values = new ConcurrentLinkedQueue<>();

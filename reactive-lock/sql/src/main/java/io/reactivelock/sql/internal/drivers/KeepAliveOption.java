@@ -8,8 +8,10 @@ import reactor.util.Loggers;
 
 /**
  * The TCP keep-alive options that fail a connection without unacknowledged data 30 s after the peer's last packet: 10 s
- * of idle time, then four probes 5 s apart. {@link JdbcSocket} and {@link NettySocket} set them in declaration order.
- * The idle time comes last, because Linux counts the time that has already passed, and may start probing at once.
+ * of idle time, then four probes 5 s apart. The guard enables them only once a call has waited 5 s for a silent server,
+ * and restores the socket's settings afterwards. {@link JdbcSocket} and {@link NettySocket} set them in declaration
+ * order. The idle time comes last, because Linux counts the time that has already passed, and may start probing at
+ * once.
  */
 enum KeepAliveOption {
     INTERVAL("TCP_KEEPINTVL", 5),
