@@ -18,7 +18,7 @@ import reactor.util.context.Context;
  * Wraps a driver's publisher, and registers each subscription with a {@link RequestBarrier}, so that a commit or
  * rollback waits for it. A subscription that the barrier rejects fails, but a harmless late reader of a result runs
  * untracked. {@link BarrierHandler} creates it for the requests of a {@code guard.write} callback, and for the
- * unbuffered results of a fenced connection. Values arrive on the driver's thread, while demand and cancellation can
+ * requests on a fenced connection. Values arrive on the driver's thread, while demand and cancellation can
  * come from any thread.
  *
  * <p>A cancellation reaches the driver only after the first value, which proves that the request has been sent.
