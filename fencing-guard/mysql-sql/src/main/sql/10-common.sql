@@ -1,6 +1,6 @@
 
 -- COMMON PROCEDURES
--- Errors, the basic token check, and other helpers of the later parts.
+-- Errors, the token check that writes the fence row, and other helpers of the later parts.
 
 -- Rejects a token. Clients of all versions parse this message, so it must not change.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_refuse(p_highest BIGINT)

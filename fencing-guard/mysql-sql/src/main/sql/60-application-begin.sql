@@ -216,7 +216,8 @@ whole: BEGIN
 END whole
 //
 
--- Has the effect of fencing_guard_enter for one lease, if the steps include "compare" and not "advance".
+-- Has the effect of fencing_guard_enter for one lease, if the steps include "compare" and not "advance". It is the
+-- normal entry once the fence has been advanced, and saves the server the nested calls.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_quick_enter(
     p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_is_due BOOLEAN,
     p_steps VARCHAR(64) CHARACTER SET ascii, p_lock_seconds INT, p_grace_millis INT)

@@ -1,6 +1,7 @@
 -- ==== Trigger functions ==============================================================================================
 -- The triggers on fencing_guard call these functions. Whichever client or SQL writes the table, a fence only rises, an
--- update waits for entered transactions, and a deleted token is remembered in the floor.
+-- update waits for entered transactions and terminates their sessions after a grace period, and a deleted token is
+-- remembered in the floor.
 
 -- Rejects any change that would lower a fence.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_keep() RETURNS trigger

@@ -1,5 +1,6 @@
 -- ==== Row fences =====================================================================================================
--- Fences that are stored in two columns of the application's own rows instead of in fencing_guard.
+-- Fences that are stored in two columns of the application's own rows instead of in fencing_guard. The client
+-- fences a write by adding the token and the holder to its WHERE clause.
 
 -- Adds the two columns of a row fence to a table. Idempotent. The table is locked only if a column is missing.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_fence_rows(p_table regclass, p_lock_timeout integer DEFAULT 5000)

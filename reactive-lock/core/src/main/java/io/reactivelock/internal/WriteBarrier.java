@@ -5,7 +5,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the next nested call from reading while a write of an earlier sibling may still commit. Each group of siblings
+ * Delays the next nested call on a held lock while a write of an earlier sibling may still commit. These calls share
+ * one token, so the database cannot reject that late write, and the next call would read stale data. Each sibling group
  * has one barrier, which includes the writes of the calls nested in them. {@link TurnWrites} updates it, and
  * {@link TurnScheduler} consults it, both under the scheduler's monitor. (A19)
  *
@@ -24,6 +25,7 @@ final class WriteBarrier {
      */
     final Map<Object, Object> unwatched = new HashMap<>();
 
+    /** The latest commits, by which a guard detects a snapshot that misses the writes of a parallel call. */
     final LatestEvent commits = new LatestEvent();
 
     /** The writes that have begun. Their moment is always 1, because only their existence matters. */

@@ -15,8 +15,9 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /**
- * Calls the stored procedures that check the leases of one transaction, and chooses among those that the schema has.
- * Each {@link MySqlTransactionFence} owns one instance, decides when to call, and keeps the state. Immutable.
+ * Calls the stored procedures that check the leases of an application's transaction, and chooses among those that the
+ * schema has. Each {@link MySqlTransactionFence} owns one instance, decides when to call, and keeps the state.
+ * Immutable.
  *
  * <p>{@code enter} is the entry check: for each lease it takes a named lock, if one is available, by which the next
  * holder finds the session. The {@code hold} methods are commit checks: they verify the tokens, and keep the fences

@@ -8,9 +8,9 @@ import reactor.core.publisher.Mono;
  * A session's status counters {@code Com_begin}, {@code Com_commit} and {@code Com_rollback}, or the difference between
  * two readings of them. Immutable.
  *
- * <p>{@link MySqlAutoCommitEmulation} reads them before and after an application's procedure or script. While the guard
- * keeps auto-commit off, any statement on an InnoDB table opens a transaction, and only these counters show whether the
- * application began that transaction explicitly.
+ * <p>{@link MySqlAutoCommitEmulation} reads them before and after an application's procedure or script that cannot run
+ * in real auto-commit mode, as in a cluster or after a BEGIN. While the guard keeps auto-commit off, any statement on
+ * an InnoDB table opens a transaction, and only these counters show whether the application began it explicitly.
  *
  * @param begins the statements BEGIN and START TRANSACTION
  * @param commits the statements COMMIT

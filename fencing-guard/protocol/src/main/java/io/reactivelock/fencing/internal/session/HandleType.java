@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates the dynamic proxies of {@link Handle} for one driver class, and caches their interfaces and constructor.
- * Thread-safe.
+ * Creates the dynamic proxies through which a {@link Handle} intercepts a user's calls on a connection, statement or
+ * result. An instance serves one driver class, and caches the proxy's interfaces and constructor. Thread-safe.
  */
 public final class HandleType {
     private final Class<?>[] interfaces;

@@ -43,7 +43,10 @@ interface PoolKind {
     Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
             throws SQLException, ReflectiveOperationException;
 
-    /** Returns a source of unpooled connections, if this adapter can reproduce the pool's connection settings. */
+    /**
+     * Returns a source of unpooled connections for the lock backend's normal calls, if this adapter can reproduce the
+     * pool's catalog, schema and init SQL, which {@link #connect} need not apply.
+     */
     default Optional<UnpooledSource> unpooledSource(DataSource source) throws SQLException {
         return Optional.empty();
     }
