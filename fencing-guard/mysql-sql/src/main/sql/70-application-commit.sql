@@ -1,8 +1,8 @@
 
 -- APPLICATION TRANSACTIONS: THE COMMIT CHECK
 -- A fenced connection calls these procedures for each commit, and for each statement that can commit. They verify the
--- token and lock the fence, so that no advance can come between the check and the commit. The commit of a read-only
--- transaction needs no valid token.
+-- token and lock the fence, usually with a shared lock on its entry in the index fencing_guard_lease, so that no
+-- advance can come between the check and the commit. The commit of a read-only transaction needs no valid token.
 
 -- Requires the exact token of each lease, and keeps it until the end of the transaction. An error rolls back. The
 -- purpose is one of these:

@@ -136,8 +136,9 @@ END
 $guard$;
 
 -- Advances the fence like fencing_guard_try_advance, but also returns false if a transaction has entered it, so that a
--- grant does not wait. Like every advance, it locks the row before it keeps the advisory lock. Otherwise it would
--- deadlock with a first advance, which inserts the row and then waits for the advisory lock.
+-- grant or an advance of several resources does not wait. Like every advance, it locks the row before it keeps the
+-- advisory lock. Otherwise it would deadlock with a first advance, which inserts the row and then waits for the
+-- advisory lock.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_try_advance_2(p_resource text, p_token bigint, p_holder text)
 RETURNS boolean LANGUAGE plpgsql AS $guard$
 BEGIN

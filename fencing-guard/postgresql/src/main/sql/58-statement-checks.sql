@@ -1,5 +1,6 @@
 -- ==== Other checks ===================================================================================================
--- Checks of several resources, of a single guarded statement (update), and of a transaction at its commit.
+-- Checks of several resources, and of a transaction at its commit. A single guarded statement (update) locks the fence
+-- with SQL that FenceSql adds to it, and needs the functions here only if it is rejected or writes nothing.
 
 -- Checks several resources in a fixed order, so that two calls cannot deadlock.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_check_all_2(

@@ -23,8 +23,9 @@ import reactor.util.context.ContextView;
 
 /**
  * Selects the leases in a Reactor Context whose tokens a guard has fenced in one database, according to the
- * {@link AdvanceRegistry}. Fenced pools and {@link GuardTransaction} ask it which leases a transaction must check. An
- * exempt Context counts as having no leases. Thread-safe. (E23)
+ * {@link AdvanceRegistry}. Fenced pools and {@link GuardTransaction} ask it which leases a transaction must check. Each
+ * JDBC guard has its own instance, whereas R2DBC guards and pools share one for each driver's factory. An exempt
+ * Context counts as having no leases. Thread-safe. (E23)
  *
  * @param <C> the driver's type of a connection
  */

@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Lets a request handler restart the transaction of {@link SqlOnce#serve} at another isolation level. That transaction
- * has already stored its operation id when the handler's {@code @Transactional} method asks for a level. Spring's
- * idempotency filter calls it from the handler's threads, one call at a time.
+ * Lets a request handler restart the transaction of {@link SqlOnce#serve} at another isolation level, or after a failed
+ * {@code @Transactional} method. That transaction has already stored its operation id when such a method begins.
+ * Spring's idempotency filter calls it from the handler's threads, one call at a time.
  */
 public final class RestartableTransaction {
     private final GuardTransaction<?> transaction;

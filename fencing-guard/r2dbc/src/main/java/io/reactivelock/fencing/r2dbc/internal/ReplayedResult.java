@@ -21,10 +21,10 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.SynchronousSink;
 
 /**
- * The invocation handler of the {@link Result} that an application gets from a {@link BufferedRequest}. The guard has
- * already consumed the driver's result, so this class implements {@code map}, {@code flatMap}, {@code filter} and
- * {@code getRowsUpdated} on a {@link BufferedResult}, as that driver would. A result and its filtered views can be
- * consumed once in total, on any thread.
+ * The invocation handler of the {@link Result} that an application gets from a {@link BufferedRequest}, usually for an
+ * auto-commit write. The guard consumes the driver's result itself before it commits, so this class implements
+ * {@code map}, {@code flatMap}, {@code filter} and {@code getRowsUpdated} on a {@link BufferedResult}, as that driver
+ * would. A result and its filtered views can be consumed once in total, on any thread.
  */
 final class ReplayedResult extends Handle {
     private final BufferedResult result;

@@ -10,7 +10,9 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /**
- * The MySQL and MariaDB specifics of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. Thread-safe.
+ * The MySQL and MariaDB specifics of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. It limits
+ * lock waits with a temporary session setting, and locks names through the rows of a {@link SlotTableLock}.
+ * Thread-safe.
  */
 record MySqlToolDialect(CallRunner<Connection> runner) implements ToolDialect {
     private static final Pattern LOCKING =
