@@ -1,7 +1,8 @@
 
 -- PROCEDURES OF OLDER RELEASES
--- Do not change or remove these: older instances and users' SQL call them. This release falls back to them while the
--- newer procedures are missing or not granted. They ignore fencing_guard_ends_no_session.
+-- Do not change or remove these: older instances and users' SQL call them. This release falls back to advance_2,
+-- fence_off_2, check and begin while the newer procedures are missing or not granted. All procedures in this section
+-- ignore fencing_guard_ends_no_session.
 
 -- Checks a token in the transaction of the caller, and leaves no setting behind. An error replaces that transaction
 -- with a read-only one, so that a caller who ignores the error cannot write.
@@ -452,7 +453,7 @@ BEGIN
 END
 //
 
--- Raises all fences and the floor to a token that was never granted. An operator calls it after restoring a backup.
+-- Raises all fences and the floor to a token that was never granted. Operators should use fencing_guard_raise_2.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_raise(p_token BIGINT)
 SQL SECURITY INVOKER
 BEGIN

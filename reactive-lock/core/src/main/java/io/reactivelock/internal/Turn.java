@@ -18,7 +18,8 @@ import reactor.core.scheduler.Scheduler;
 /**
  * A nested call's exclusive use of a lock that its caller already holds. A turn is first the subscription of the nested
  * acquire, which waits until its deadline, and then the state behind the {@link NestedLease} that it emits.
- * {@link TurnScheduler} decides when it starts and ends. Thread-safe.
+ * {@link TurnScheduler} runs parallel nested calls one at a time, because they share a token and the database cannot
+ * tell them apart. Thread-safe.
  *
  * <p>A turn drops its subscriber and the outer lease when it signals, so that an abandoned lease can still be garbage
  * collected, which stops its renewals. (C9)

@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class WorkConnection extends ConnectionProxy {
     private final JdbcSession session;
     private final RequestBarrier barrier;
+
+    /** The guard's data source, which selects those of the thread's leases whose loss cancels a statement. */
     private final Object fence;
 
     WorkConnection(Connection delegate, JdbcSession session, RequestBarrier barrier, Object fence) {

@@ -5,8 +5,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * The database-specific query for whether another session of the same user is executing a statement.
- * {@link SessionActivityProbe} calls it for one silent connection at a time. The result can keep a connection open, but
- * never closes it.
+ * {@link SessionActivityProbe} calls it for one silent connection at a time, and supplies a second connection for the
+ * query. The result can keep the silent connection open, but never closes it.
  *
  * <p>A pooler hides which session belongs to a connection. Any active session of the user then counts, if it has been
  * busy for half of the silence. Short statements of other clients therefore keep no dead connection open.

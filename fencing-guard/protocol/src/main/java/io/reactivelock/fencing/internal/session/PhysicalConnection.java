@@ -4,8 +4,9 @@ import io.reactivelock.sql.internal.drivers.DriverSocket;
 import java.util.Optional;
 
 /**
- * The network connection underneath a pool's wrappers, which each driver's session exposes. Dead-connection detection
- * inspects and resets it from a timer thread, so no method may block or wait for a running statement.
+ * The part of {@link SqlSession} that gives access to the network connection underneath a pool's wrappers. Several
+ * instances can refer to one connection, so caches use {@link #identity} as their key. Dead-connection detection
+ * inspects and resets the connection from a timer thread, so no method may block or wait for a running statement.
  */
 public interface PhysicalConnection {
 

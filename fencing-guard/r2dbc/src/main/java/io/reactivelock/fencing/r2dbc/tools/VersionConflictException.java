@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
  * Signals that the write of a {@link VersionedWrite} affected no row. Usually another transaction changed or deleted
  * the row after the read, and a retry may succeed. If {@link #found} equals {@link #expected}, either the write's WHERE
  * clause is wrong, or the transaction's snapshot hides the change.
+ *
+ * <p>If {@code VersionedWrite} owns the transaction, it retries after a change, and signals only the last conflict.
  */
 public final class VersionConflictException extends RuntimeException {
     private static final long serialVersionUID = 1L;

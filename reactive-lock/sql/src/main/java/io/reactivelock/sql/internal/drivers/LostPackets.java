@@ -17,7 +17,7 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * A snapshot of how many TCP retransmissions or probes are unanswered on some sockets. The guard and the lock backends
- * use it to tell a dead connection from a slow server, which still acknowledges packets.
+ * take one when a reply is overdue, to tell a dead connection from a slow server, which still acknowledges packets.
  *
  * <p>TCP keep-alive pauses while data is unacknowledged, and Java cannot set {@code TCP_USER_TIMEOUT}, so only Linux's
  * {@code /proc/net/tcp} shows that a request is lost. On other systems all counts are zero.
