@@ -3,6 +3,7 @@
 -- An application transaction "enters" a resource by taking one of its 32 named locks (GET_LOCK), called an entry. The
 -- next holder finds the session by that lock, and terminates it if it does not finish. A statement that can commit,
 -- such as a procedure call or DDL, also takes one of a second set of 32 locks, which outlasts its commits.
+-- Named locks are exclusive, so each set stands in for one shared lock that up to 32 sessions can hold.
 
 -- Returns the name prefixes of a resource's two sets of named locks. A lock's name is a prefix and a number up to 31.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_name_entries(

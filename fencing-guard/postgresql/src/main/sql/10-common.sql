@@ -58,8 +58,8 @@ END
 $guard$;
 
 -- Returns the key of a resource's advisory lock. An entry takes this lock in shared mode, and each change of the fence
--- takes it exclusively. The key of the empty name is the global lock. The schema and the hash seed keep the keys apart
--- from those of other guards and of applications.
+-- takes it exclusively. The key of the empty name is the global lock, which blocks all new entries while many fences
+-- change. The schema and the hash seed keep the keys apart from those of other guards and of applications.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_key(p_resource text) RETURNS bigint
 LANGUAGE sql IMMUTABLE AS $guard$
     SELECT pg_catalog.hashtextextended(

@@ -1,7 +1,7 @@
 -- ==== Application transactions =======================================================================================
 -- A fenced connection pool calls these routines at the start of a transaction (the entry check) and with its COMMIT
 -- (the commit check). The transaction holds a shared advisory lock instead of the fence row, so one holder can run
--- several at once.
+-- several at once. The pool calls the routines whose names end in _2, and their namesakes only on an older schema.
 
 -- Waits for the resource's advisory lock in shared mode, and then until the global lock is free. An entry calls this
 -- when a fence is being changed. Each wait is limited by lock_timeout, or five seconds without one.

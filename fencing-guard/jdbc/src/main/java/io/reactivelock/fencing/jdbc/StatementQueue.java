@@ -10,8 +10,8 @@ import reactor.core.publisher.Mono;
 
 /**
  * A serial executor for the guard's own calls on one {@link JdbcSession}. Tasks run in order, and never inside each
- * other. They run on a guard thread, unless an application thread would only wait for them: then that thread runs them,
- * which saves two context switches for each step. Thread-safe.
+ * other. The steps of a {@link FencedTransaction} normally run on the waiting application thread, which saves two
+ * context switches for each step. Other tasks, such as those of {@code write}, run on a guard thread. Thread-safe.
  */
 final class StatementQueue implements Executor {
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();

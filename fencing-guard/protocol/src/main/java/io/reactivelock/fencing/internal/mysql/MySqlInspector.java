@@ -48,7 +48,7 @@ record MySqlInspector(MySqlErrors errors) implements SessionInspector {
     public Mono<Boolean> isActive(Probe other, PhysicalConnection silent, long silentSeconds) {
         long handshakeId = silent.handshakeSessionId();
         Optional<MySqlAddress> first = MySqlSessions.firstAddress(silent.identity());
-        // The client of Vert.x does not keep the handshake ID, so only the first address names its session.
+        // The client of Vert.x does not keep the handshake ID, so its session ID comes from the cached address.
         long id =
                 handshakeId > 0 ? handshakeId : first.map(MySqlAddress::session).orElse(-1L);
         String namesSession = first.map(address -> address.session() == id ? address.isThisServer() : "FALSE")

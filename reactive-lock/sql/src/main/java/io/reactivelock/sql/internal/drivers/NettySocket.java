@@ -27,7 +27,8 @@ import reactor.util.Loggers;
  * detect and close a dead connection. Any thread may call it, because changes to the channel are queued on its event
  * loop. They may therefore take effect after the method has returned.
  *
- * <p>The handler that counts bytes is installed only when a count is first requested, so quick calls pay nothing.
+ * <p>The handler that counts bytes is installed only when a count is first requested, either for a slow call or by
+ * the R2DBC guard's {@code RowWindow}, which estimates the size of an auto-commit query's rows.
  */
 public final class NettySocket implements DriverSocket {
 
