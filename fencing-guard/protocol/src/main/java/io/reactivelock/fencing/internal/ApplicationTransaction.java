@@ -29,9 +29,10 @@ import reactor.util.context.ContextView;
  * that transaction's state. The JDBC and R2DBC connection wrappers call it around each request, one step at a time. The
  * steps continue on the driver's threads, so the state is volatile. (E23)
  *
- * <p>The transaction runs the entry check before the first statement that needs it, and the commit check before each
- * commit. {@link TransactionFence} has the SQL of both. The guard sends statements only as part of an application's
- * call, and sets no idle timeout: the next holder's advance terminates a session whose transaction stays open.
+ * <p>The entry check precedes the first statement that needs it, and marks the session so that the next holder can find
+ * it. The commit check precedes each commit, and ensures that no write commits with a stale token.
+ * {@link TransactionFence} has the SQL of both. The guard sends statements only as part of an application's call, and
+ * sets no idle timeout: the next holder's advance terminates a session whose transaction stays open.
  *
  * <pre>{@code
  * the application          the wrapper calls                             a failure

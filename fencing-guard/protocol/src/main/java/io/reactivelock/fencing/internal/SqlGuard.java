@@ -32,7 +32,8 @@ import reactor.util.context.ContextView;
 /**
  * The driver-independent implementation of the fencing guard. The public R2DBC, JDBC and Vert.x guards delegate to it,
  * and {@code R2dbcFencingGuard} documents the methods. To the SQL of {@link Fences}, it adds the rejection of calls
- * that would deadlock, the ordering of nested lock calls, and observation. Invalid arguments throw. Thread-safe.
+ * that would deadlock, the ordering of nested lock calls, and observation. A nested lock call reenters a held lock and
+ * shares its token; the code calls it a <em>turn</em>. Invalid arguments throw. Thread-safe.
  *
  * <p>A holder must advance the fence before it reads, or it could miss a late write of its predecessor. (E2) The
  * advance takes the first of these routes that applies:

@@ -19,7 +19,10 @@ public interface SqlPool<C> extends ProbeSource<C> {
     /** Borrows a connection for each subscription. The protocol never cancels the request. */
     Mono<SqlSession<C>> borrow();
 
-    /** Returns one request for each group of idle connections, because a pool can keep those of its threads apart. */
+    /**
+     * Returns the borrow requests with which dead-connection detection validates idle connections. There is one for
+     * each group, because a Vert.x pool keeps the connections of each event loop apart.
+     */
     default List<Mono<SqlSession<C>>> borrowFromEachGroup() {
         return List.of(Mono.defer(this::borrow));
     }

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * The part of a driver's pool that {@link SessionActivityProbe} needs: it opens a second connection, and reads the
- * codes of the driver's errors. Any thread may call it.
+ * The part of a driver's pool that {@link SessionActivityProbe} needs to ask the server whether a call without a reply
+ * is still running. It opens a second connection, and reads the codes of the driver's errors. Any thread may call it.
  *
  * @param <C> the driver's type of a connection
  */

@@ -12,9 +12,9 @@ import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /**
- * Caches the server variables that decide how a connection's transactions are checked. It queries them once for each
- * physical connection, when they are first needed, and does not notice later changes. All connections of a guard share
- * one instance. Thread-safe.
+ * Caches the server variables that reveal a cluster, a proxy or snapshot isolation, and so decide which locks and
+ * shortcuts a connection's token checks may use. It queries them once for each physical connection, when they are first
+ * needed, and does not notice later changes. All connections of a guard share one instance. Thread-safe.
  */
 final class MySqlSettingsCache {
     /** Reads the variables with SHOW, which skips those that the server lacks. A SELECT would fail. */

@@ -12,8 +12,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A parsed INSERT, REPLACE, UPDATE or DELETE from the guard's {@code update}. {@link MySqlUpdateRunner} uses it to add
- * the token check to the WHERE clause, so that the write needs only one round trip.
+ * A parsed INSERT, REPLACE, UPDATE or DELETE from the guard's {@code update}. {@link MySqlUpdateRunner} caches it by
+ * SQL string, and uses it to add the token check to the WHERE clause, so that the write usually needs only one round
+ * trip.
  *
  * <p>The meaning of backslashes, comments and named parameters depends on the server, its {@code sql_mode} and the
  * driver. This class does not guess. It only adds a condition to a <em>plain</em> statement: an UPDATE or DELETE of one

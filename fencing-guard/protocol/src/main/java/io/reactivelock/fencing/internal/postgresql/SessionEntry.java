@@ -13,7 +13,8 @@ import reactor.core.publisher.Mono;
  * returns to its pool.
  *
  * <p>{@link PostgresTransactionFence} owns one instance. It uses it for auto-commit SQL that must run unchanged, such
- * as procedures and batches, and before an initial LOCK TABLE. Calls may come from different threads, but never
+ * as procedures and batches, and before an initial LOCK TABLE. Behind a pooler such as PgBouncer it takes no locks, and
+ * its owner wraps the auto-commit SQL in a transaction or rejects it. Calls may come from different threads, but never
  * overlap.
  */
 final class SessionEntry {

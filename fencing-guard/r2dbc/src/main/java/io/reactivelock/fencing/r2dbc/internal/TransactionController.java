@@ -153,7 +153,10 @@ final class TransactionController {
         return isMySql && begun == Begun.FROM_AUTO_COMMIT;
     }
 
-    /** Advances the fences that differ from the leases' tokens in this database. A stale token fails the call. */
+    /**
+     * Advances the fences that differ from the leases' tokens in this database. It runs at checkout if the tokens may
+     * only have reached another database or schema. A stale token fails the call.
+     */
     Mono<Void> advanceMissingTokens() {
         return prepare(UserStatement.JOINING)
                 .then(Mono.defer(() -> current.missingTokens(leases.tokens())))

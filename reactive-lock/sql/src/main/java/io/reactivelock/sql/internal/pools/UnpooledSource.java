@@ -7,8 +7,9 @@ import javax.sql.DataSource;
 
 /**
  * Opens connections outside a pool, with that pool's credentials, catalog, schema and init SQL, so that they see the
- * same tables. The JDBC lock backend uses them, because threads that wait for a lock can exhaust the pool. Get an
- * instance from {@link KnownPools#unpooledSource}. Thread-safe.
+ * same tables. The JDBC lock backend uses them, because threads that wait for a lock can exhaust the pool.
+ * {@link KnownPools#unpooledSource} supplies an instance only for HikariCP; the backend borrows from any other pool.
+ * Thread-safe.
  */
 public interface UnpooledSource {
 
