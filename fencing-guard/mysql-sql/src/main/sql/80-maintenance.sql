@@ -4,8 +4,8 @@
 -- resource's token must be above it.
 
 -- Changes the fences up to a token, in batches and in the order of their names. With a time, it deletes those that were
--- last advanced before it. Without one, it raises them to the next token. A batch that waits a second for a fence in
--- use shrinks until only that fence is left, which stays as it is.
+-- last advanced before it. Without one, it raises them to the next token. A batch finds fences in use with SKIP LOCKED,
+-- and is then retried at smaller sizes until only such a fence is left, which stays as it is.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_sweep(p_up_to BIGINT, p_before DATETIME(6), OUT p_changed BIGINT)
 SQL SECURITY INVOKER
 BEGIN

@@ -1,6 +1,7 @@
 -- ==== Session termination ============================================================================================
 -- When a fence changes, the previous holder's open transactions must finish first. These functions wait for them, and
--- terminate their sessions if they take too long.
+-- terminate their sessions if they take too long. The triggers on fencing_guard start that wait, whoever changes the
+-- fence.
 
 -- Terminates a session with the privileges of the login role, which owns its sessions whatever role they have set.
 -- Returns null unless the current role or the login role may update the fences: an API such as PostgREST lets callers

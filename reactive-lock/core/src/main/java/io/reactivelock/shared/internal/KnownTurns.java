@@ -11,8 +11,8 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Finds the nested lock call, or <i>turn</i>, to which a write belongs.
- * A late write often has nothing but its token, so each turn has an equal token
+ * Finds the nested lock call, or <i>turn</i>, to which a write belongs, so that a guard can make later turns wait for
+ * that write, or reject it if it is late. A late write often has nothing but its token, so each turn has an equal token
  * with a {@link Holder} object of its own, which also survives {@code forAnyResource()}. {@link KnownTokens} leads
  * from that object to the turn. Thread-safe.
  */
@@ -90,6 +90,7 @@ public final class KnownTurns {
 
     /**
      * Returns the current value of a logical clock that advances whenever any turn in this process records a commit.
+     * A guard reads it before a transaction's snapshot, to tell later whether the snapshot may lack a turn's commit.
      */
     public static long moment() {
         return COMMITS.get();

@@ -13,6 +13,8 @@ import reactor.core.publisher.Mono;
  * Decides whether to commit (COMMIT), roll back and release the named locks (LEAVE), or keep the transaction open
  * (STAY) after an application's statement. The guard turns auto-commit off so that it can check each commit, and this
  * decision imitates the plain driver's auto-commit mode as far as the guard can tell. The caller executes the step.
+ * A procedure or DDL that the application sends in auto-commit mode normally runs in real auto-commit instead, and
+ * needs this emulation only as a fallback, as in a cluster or behind a proxy.
  *
  * <p>A <em>hidden</em> transaction is one that the guard opened while the application believes it is in auto-commit
  * mode. The SQL decides for a successful statement without a procedure. Otherwise the server's state usually does:

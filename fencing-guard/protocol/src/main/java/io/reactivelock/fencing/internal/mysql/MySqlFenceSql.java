@@ -172,7 +172,7 @@ final class MySqlFenceSql {
 
     /**
      * Returns the entry check of an application transaction. The comment of {@code fencing_guard_enter} lists the
-     * comma-separated steps.
+     * comma-separated steps. A single lease normally uses {@link #quickEnter} or {@link #advanceOneAndEnter} instead.
      *
      * @param due the resources whose fences it must advance first, which only an older schema needs
      */

@@ -32,8 +32,10 @@ import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
 
 /**
- * Advances and checks fences on MySQL and MariaDB, by sending the calls of {@link MySqlFenceSql}. Each {@code SqlGuard}
- * has one instance, which it calls from any thread.
+ * Runs the guard's explicit calls, such as {@code advance}, {@code check} and {@code write}, on MySQL and MariaDB with
+ * the SQL of {@link MySqlFenceSql}. For each transaction on a fenced connection, it only creates the
+ * {@link MySqlTransactionFence} that sends the checks. Each {@code SqlGuard} has one instance, which it calls from any
+ * thread.
  *
  * <p>An advance that meets an earlier holder commits separately from the work. It may have to terminate that holder's
  * session, and searches for it in short transactions, which cannot run inside the work's. (E2, E13)

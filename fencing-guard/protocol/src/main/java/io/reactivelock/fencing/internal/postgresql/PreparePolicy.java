@@ -9,9 +9,10 @@ import java.util.Set;
 import reactor.util.Loggers;
 
 /**
- * Decides whether the calls that begin or check a transaction are prepared statements or SQL with literals, which the
- * server must parse and plan each time. It prefers prepared statements wherever they need no additional round trip,
- * until a session loses one. It also remembers whether the pool connects through a pooler such as PgBouncer.
+ * Decides whether the first call of a guard transaction and the checks of a fenced connection are prepared statements
+ * or SQL with literals, which the server must parse and plan each time. It prefers prepared statements wherever they
+ * need no additional round trip, until a session loses one. It also remembers whether the pool connects through a
+ * pooler such as PgBouncer.
  *
  * <p>{@link PostgresDialect} owns one instance, which all its sessions share. Each guard of a pool has its own.
  * Thread-safe.

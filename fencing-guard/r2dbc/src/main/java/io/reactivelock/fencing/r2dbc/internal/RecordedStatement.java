@@ -17,9 +17,10 @@ import org.reactivestreams.Publisher;
 import reactor.core.Exceptions;
 
 /**
- * Records an application's calls on a {@link Statement}, so that it can be rebuilt for a retry, or split into one
- * statement for each binding (set of parameters). In auto-commit, each binding needs its own commit check, and no
- * driver pauses between bindings. {@link FencedConnectionHandler} calls it. Like a statement, it is not thread-safe.
+ * Records an application's calls on a {@link Statement}, so that it can be retried after PostgreSQL rejects an outdated
+ * prepared statement, or split into one statement for each binding (set of parameters). In auto-commit, each binding
+ * needs its own commit check, and no driver pauses between bindings. {@link FencedConnectionHandler} creates one for
+ * each statement. Like a statement, it is not thread-safe.
  */
 final class RecordedStatement {
     private final FencedR2dbcConnection connection;

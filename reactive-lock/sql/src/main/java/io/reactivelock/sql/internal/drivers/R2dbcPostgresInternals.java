@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the network connection and backend process id of r2dbc-postgresql 1.0.9 to 1.1 by reflection, so that a dead
- * connection can be detected and reset. {@link PostgresDrivers} has the features of the driver's public API. Stateless.
+ * connection can be detected and reset. The process id also reveals a pooler such as PgBouncer.
+ * {@link PostgresDrivers} has the features of the driver's public API. Stateless.
  */
 final class R2dbcPostgresInternals implements R2dbcDriver {
     static final R2dbcPostgresInternals DRIVER = new R2dbcPostgresInternals();
