@@ -6,11 +6,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The backpressure state of a nested call whose work is a {@code Flux}. If its consumer takes the same lock, the
  * consumer waits for the stream's end while the stream waits for demand. {@link ReadAhead} records the stream's
- * progress here, so that {@link TurnScheduler} can detect and resolve that deadlock. Every turn has one instance, even
- * if its work is not a stream. (A22)
+ * progress here, and {@link TurnScheduler} resolves that deadlock by letting the stream run ahead into a buffer. Only a
+ * lock call inside {@code onNext} triggers that; a consumer on another thread times out. Every turn has one instance,
+ * even if its work is not a stream. (A22)
  */
 final class TurnStream {
-    /** The number of buffered elements above which a stream overflows. It limits the memory of an endless stream. */
+    /** The number of buffered elements above which the consumer's lock calls fail. It limits the buffer's memory. */
     static final int MAX_READ_AHEAD = 100_000;
 
     static final String COLLECT_FIRST =
@@ -58,7 +59,10 @@ final class TurnStream {
         return new Arrival(emitter == Thread.currentThread(), emitted.get());
     }
 
-    /** Returns whether a waiter is the consumer, or the stream has lacked demand ever since that waiter arrived. */
+    /**
+     * Returns whether a waiter is the consumer, or the stream has lacked demand ever since that waiter arrived. This
+     * decides whether an expired try fails or is skipped.
+     */
     boolean waitsFor(Arrival waiter) {
         long count = emitted.get();
         return waiter.isConsumer || (count > 0 && count == waiter.emitted && count >= demanded.get());

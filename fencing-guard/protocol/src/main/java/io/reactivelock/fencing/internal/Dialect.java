@@ -30,7 +30,10 @@ public interface Dialect {
     /** Returns whether the connection or a reply was lost. */
     boolean isLost(Throwable error);
 
-    /** Runs a call on a borrowed connection in auto-commit, or fails if it has a foreign transaction. */
+    /**
+     * Runs a call on a borrowed connection in auto-commit, which MySQL's dialect turns on if necessary. It fails if the
+     * driver reports a foreign transaction; for an unknown state, also use {@link #unlessInTransaction}.
+     */
     <T> Mono<T> inAutoCommit(MonitoredSession<?> monitored, String description, Supplier<Mono<T>> call);
 
     /**

@@ -23,7 +23,7 @@ final class MySqlAutoCommitLog {
         }
     }
 
-    /** Warns that a procedure or script has rolled back without a BEGIN, or has continued after its COMMIT. */
+    /** Warns that a procedure or script may have had another effect than in real auto-commit mode. */
     void mayDiffer(String description) {
         warn(description
                 + ": a procedure or script has ended the guard's transaction in a way that can store other rows than"

@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The plain SQL with which {@link MySqlDialect} begins and ends a transaction without the guard's procedures, and the
- * statements that limit lock waits. Send them one at a time. {@link #ROLLBACK} and {@link #RESET} also end a
- * transaction that a procedure has begun.
+ * The plain SQL with which {@link MySqlDialect} begins and ends an unfenced transaction if {@code fencing_guard_open}
+ * is missing or not granted, and the statements that limit lock waits. Send them one at a time. {@link #ROLLBACK} and
+ * {@link #RESET} also end a transaction that a procedure has begun.
  *
  * <p>MySQL ends a transaction silently at DDL and after a deadlock. Auto-commit is therefore off, so that the following
  * statements are not committed, and a savepoint proves at the end that the transaction is still the same. (E5)
@@ -35,7 +35,10 @@ final class MySqlTransactionSql {
             + " CAST(COALESCE(@fencing_guard_wait, @@session.innodb_lock_wait_timeout) AS UNSIGNED),"
             + " @fencing_guard_idle = NULL, @fencing_guard_wait = NULL, @fencing_guard_check = NULL";
 
-    /** The session's original lock timeout. Calls can overlap in a caller's transaction, so only the first saves it. */
+    /**
+     * The session's original lock timeout. Calls can overlap in a caller's transaction, so only the first saves it. The
+     * first one that ends restores it for all.
+     */
     private static final String SAVED =
             "CAST(COALESCE(@fencing_guard_tool_wait, @@session.innodb_lock_wait_timeout) AS UNSIGNED)";
 

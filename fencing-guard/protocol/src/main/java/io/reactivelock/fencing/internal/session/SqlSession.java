@@ -6,8 +6,9 @@ import reactor.util.context.Context;
 
 /**
  * Adapts one connection of a driver, so that the guard can send SQL without knowing that driver. R2DBC, JDBC and Vert.x
- * each implement it. A session knows nothing of fences, tokens or retries. The guard calls it from any thread, mostly
- * through {@code MonitoredSession}.
+ * each implement it. The connection is one that the guard has borrowed or opened, or a caller's, which the caller
+ * closes. A session knows nothing of fences, tokens or retries. The guard calls it from any thread, mostly through
+ * {@code MonitoredSession}.
  *
  * @param <C> the driver's type of a connection
  */
@@ -80,7 +81,10 @@ public interface SqlSession<C> extends PhysicalConnection {
         return Mono.just(true);
     }
 
-    /** Returns a proxy of the connection for a user's work. Each of its requests must pass the barrier. */
+    /**
+     * Returns the handle for a user's work, which is a proxy of the connection or provides one. Each of its requests
+     * must pass the barrier.
+     */
     C handle(RequestBarrier barrier);
 
     /** Sends the cancel request of the wire protocol, if there is one. It must hit no statement of a later borrower. */
@@ -92,6 +96,9 @@ public interface SqlSession<C> extends PhysicalConnection {
      */
     Mono<SqlSession<C>> openSecondSession();
 
-    /** Returns the connection to its pool, or evicts it if it is unusable, and then runs the callback. */
+    /**
+     * Returns the connection to its pool, or evicts it if it is unusable, and runs the callback. Vert.x does not wait
+     * for an eviction before that.
+     */
     void close(boolean isUnusable, Context context, Runnable then);
 }
