@@ -11,16 +11,18 @@ import org.jspecify.annotations.Nullable;
 import reactor.util.context.ContextView;
 
 /**
- * Remembers which tokens this process has fenced and advanced in one database. {@link SqlGuard} and the JDBC wrapper
+ * Remembers which tokens this process has fenced and advanced through one pool. {@link SqlGuard} and the JDBC wrapper
  * record these facts, and fenced connections read them to decide what to check. The facts are attached to the token
  * through {@link KnownTokens}, because work under one lease can write through any pool. There is one registry for each
- * {@link FencedLeases}, and a fact lasts until its token is garbage-collected. Thread-safe. (E2, E23)
+ * JDBC guard or R2DBC factory, which may route to several databases. A token is <i>fenced</i> once its lease's writes
+ * must be checked, and has <i>advanced</i> once the fence table holds it. A fact lasts until its token is
+ * garbage-collected. Thread-safe. (E2, E23)
  *
  * <pre>
  * a token's record says       so that                                            without that fact
  * --------------------------  -------------------------------------------------  ------------------------------
  * a guard has fenced it here  this database checks the writes under its lease    the next row applies
- * a guard has fenced it       every other fenced pool advances and checks it     the lease is not a fenced one
+ * a guard has fenced it       other fenced R2DBC pools advance and check it      the lease is not a fenced one
  * it has advanced in a table  a JDBC connection there skips the advance          the connection advances
  * it has advanced anywhere    a JDBC connection first asks if its fence has it   the connection advances
  * </pre>

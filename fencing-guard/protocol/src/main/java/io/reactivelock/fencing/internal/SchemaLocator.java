@@ -73,7 +73,7 @@ final class SchemaLocator {
         String known = state.schema() != null ? state.schema() : of(monitored.session());
         if (known != null) {
             use(known, monitored, state);
-            // The guards of one pool share this object, so this guard's dialect may not have seen the schema yet.
+            // R2DBC guards of one factory share this object, so this guard's dialect may not know the schema yet.
             Mono<Void> query = dialect.learnVersion(monitored);
             return OptionalSteps.isNothing(query)
                     ? query

@@ -45,12 +45,12 @@ final class TransactionTurns {
     }
 
     /**
-     * Registers a statement with its turns, or throws if it may write and one of them may no longer do so, as after its
-     * end. That marks the transaction rollback-only, unless the statement is in auto-commit or the transaction belongs
-     * to the code around the turn.
+     * Registers a statement with its turns, or throws if it may write and one of them may no longer do so, because it
+     * is lost or a successor has started. That marks the transaction rollback-only, unless the statement is in
+     * auto-commit or the transaction belongs to the code around the turn.
      *
      * @param senderTurns the turns of the code that sends the statement
-     * @param ownerTurns the turns that own the connection
+     * @param ownerTurns the turns of the connection's borrower; on JDBC the same as {@code senderTurns}
      * @param owner the calling thread on JDBC, or null if the turns in the borrower's Context own the connection
      */
     void admit(
@@ -141,7 +141,7 @@ final class TransactionTurns {
         });
     }
 
-    /** Records that a write may commit now, which makes older snapshots outdated. */
+    /** Records that a write may commit now, so that the end of the transaction outdates older snapshots. */
     void committing() {
         TurnWork current = work;
         if (current != null && mayHaveWritten) {

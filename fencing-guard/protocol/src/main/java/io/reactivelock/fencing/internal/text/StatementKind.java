@@ -1,9 +1,10 @@
 package io.reactivelock.fencing.internal.text;
 
 /**
- * The effect that one SQL statement of an application can have. The dialects derive it from the SQL, and
- * {@link UserStatement} combines the kinds of several statements. The first six are ordered from the weakest effect to
- * the strongest. Inside a transaction, mistaking a write for a read is safe, because the commit is checked regardless.
+ * The effect that one SQL statement of an application can have. The dialects derive it from the SQL, and {@link
+ * UserStatement} combines the kinds of several statements. The first six are ordered from the weakest effect to the
+ * strongest. Inside a transaction, mistaking a write for a read is safe, because the commit is checked regardless.
+ * However, only recognised writes delay later nested calls.
  */
 public enum StatementKind {
     /** A statement that reads no table and writes nothing, so it may precede the snapshot of its transaction. */

@@ -19,8 +19,8 @@ import reactor.core.scheduler.Schedulers;
  * A snapshot of how many TCP retransmissions or probes are unanswered on some sockets. The guard and the lock backends
  * take one when a reply is overdue, to tell a dead connection from a slow server, which still acknowledges packets.
  *
- * <p>TCP keep-alive pauses while data is unacknowledged, and Java cannot set {@code TCP_USER_TIMEOUT}, so only Linux's
- * {@code /proc/net/tcp} shows that a request is lost. On other systems all counts are zero.
+ * <p>TCP keep-alive pauses while data is unacknowledged, and the JDK's sockets cannot set {@code TCP_USER_TIMEOUT}, so
+ * only Linux's {@code /proc/net/tcp} shows that a request is lost. On other systems all counts are zero.
  */
 public final class LostPackets {
 
