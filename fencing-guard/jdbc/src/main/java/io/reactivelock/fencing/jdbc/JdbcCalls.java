@@ -20,8 +20,9 @@ final class JdbcCalls {
     private static final AtomicInteger NUMBERS = new AtomicInteger();
 
     /**
-     * Runs the blocking background work of all JDBC guards, such as cancel requests, evictions and the guard's SQL. A
-     * shared, bounded scheduler could queue a commit behind the task that waits for it.
+     * Runs the blocking background work of all JDBC guards, such as cancel requests, evictions, and the guard's SQL
+     * unless {@link StatementQueue} runs it on the caller. A shared, bounded scheduler could queue a commit behind the
+     * task that waits for it.
      */
     static final Executor EXECUTOR = RetryingExecutor.cached(JdbcCalls::thread, 60);
 

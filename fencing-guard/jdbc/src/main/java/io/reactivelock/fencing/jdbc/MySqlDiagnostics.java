@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A copy of a statement's warnings and update count on MySQL or MariaDB. The server keeps them only until the next
- * statement, so {@link ResultPreserver} saves them before the guard commits, and the proxies return them to the
- * application. Saving costs a round trip only if there are warnings.
+ * statement, so {@link ResultPreserver} saves them before the guard commits. The proxies return the warnings, and the
+ * count replaces {@code ROW_COUNT()} in the next statement. Saving costs a round trip only if there are warnings.
  *
  * <p>The copy behaves like its driver. MariaDB Connector/J 3.5 has one list for the connection and its statements, and
  * returns it only once. MySQL Connector/J 9.7 has warnings only on statements, and keeps them until they are cleared.

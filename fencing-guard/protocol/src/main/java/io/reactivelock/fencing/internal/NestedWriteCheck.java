@@ -15,7 +15,7 @@ import reactor.util.context.ContextView;
  * immutable key into the Reactor Context of the user's work, and reject calls that find it there.
  *
  * @param database the source of connections, which identifies the database and so the fences
- * @param resource the resource that is being written
+ * @param resource the resource that is being written, or "lock " and the key of a {@code TransactionLock}
  */
 public record NestedWriteCheck(Object database, String resource) {
     /** Marks the Context of the work with this key. */

@@ -56,7 +56,7 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * Creates a guard. The first guard of a JVM blocks while it reads its SQL from the class path.
      *
      * @param pool a connection pool or a plain factory; the guard never closes it
-     * @param options the timeouts, the number of grants and the observer
+     * @param options the timeouts, the limit of repeated acquires and the observer
      * @return the guard
      */
     static R2dbcFencingGuard create(ConnectionFactory pool, FencingGuardOptions options) {
@@ -205,9 +205,10 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * begin, commit or roll back, and ignores {@code close()}. A COMMIT sent as SQL does take effect, and the call then
      * fails.
      *
-     * <p>The work must use the given connection for this resource. A nested {@code write}, {@code writeOnce},
-     * {@code update} or {@code advance} of the same resource would wait for the outer transaction. The guard detects
-     * this through the Reactor Context, and signals a permanent {@link FencingGuardException} at once.
+     * <p>The work must use the given connection for this resource. A nested {@code write}, {@code writeOnce}, {@code
+     * update} or {@code advance} of the same resource would wait for the outer transaction. The guard detects this
+     * through the Reactor Context, and signals a permanent {@link FencingGuardException} at once. A reentrant call
+     * skips its advance instead.
      *
      * @param resource the resource to write
      * @param token the holder's fencing token

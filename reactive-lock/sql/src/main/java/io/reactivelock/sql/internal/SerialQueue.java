@@ -5,9 +5,9 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /**
- * Runs {@code Mono}s one at a time in subscription order, without blocking. It serialises the statements on a
- * {@link DedicatedConnection}, and the interrupts of abandoned statements. This class is thread-safe. A task that had
- * to wait starts on the thread that finished its predecessor.
+ * Runs {@code Mono}s one at a time in subscription order, without blocking. It serialises the statements on a {@link
+ * DedicatedConnection}, and paces the interrupts of abandoned statements. This class is thread-safe. A task that had to
+ * wait starts on the thread that finished its predecessor.
  */
 public final class SerialQueue {
     private final AtomicReference<Mono<Void>> tail = new AtomicReference<>(Mono.empty());

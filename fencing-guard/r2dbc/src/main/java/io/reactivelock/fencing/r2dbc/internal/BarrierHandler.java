@@ -20,13 +20,13 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The invocation handler that wraps each publisher of a connection, statement, batch or result in a
- * {@link TrackedRequest}. The transaction's {@link RequestBarrier} can then wait for running requests, and reject late
- * ones. Only {@code getNotifications} is passed on untracked. Each wrapped object has its own handler, which runs on
- * the caller's thread.
+ * The invocation handler that wraps each publisher of a connection, statement, batch or result in a {@link
+ * TrackedRequest}. The {@link RequestBarrier} of the callback, transaction or statement can then wait for running
+ * requests, and reject late ones. Only {@code getNotifications} is passed on untracked. Each wrapped object has its own
+ * handler, which runs on the caller's thread.
  *
  * <p>It backs the connection that a callback of {@code guard.write} receives, where it also rejects the methods for
- * transaction control and ignores {@code close}, and the unbuffered results of a {@link FencedR2dbcConnection}. Results
+ * transaction control and ignores {@code close}, and the results of a {@link FencedR2dbcConnection}. Results
  * need it because r2dbc-postgresql 1.1 sends a parameterized statement only when its result is consumed
  * (r2dbc-postgresql#427).
  */
