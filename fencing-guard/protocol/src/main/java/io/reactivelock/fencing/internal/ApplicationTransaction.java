@@ -274,7 +274,7 @@ public final class ApplicationTransaction<C> {
         try {
             turns.admit(senderTurns, ownerTurns, statement, isAutoCommitStatement, owner, this);
         } catch (StaleTokenException stale) {
-            return chain.guard().observed(Mono.error(stale));
+            return chain.fail(stale);
         }
         if (isAutoCommitStatement || !turns.mayBeBehind(senderTurns, statement) || rollbackCause != null) {
             return Mono.empty();
@@ -548,13 +548,9 @@ public final class ApplicationTransaction<C> {
      * except the {@link #rollbackCause} and the rejection of cancelled work.
      */
     <T> Mono<T> guardStep(Mono<T> step) {
-        Mono<T> reported = step.onErrorResume(error -> {
-            Mono<T> failed = Mono.error(error);
-            return (error == rollbackCause || chain.rejectsCancelledWork(error)
-                            ? failed
-                            : chain.guard().observed(failed))
-                    .onErrorMap(StaleTokenException.class, this::withAdvice);
-        });
+        Mono<T> reported =
+                step.onErrorResume(error -> (error == rollbackCause ? Mono.<T>error(error) : chain.<T>fail(error))
+                        .onErrorMap(StaleTokenException.class, this::withAdvice));
         // The borrower's Context may contain an onErrorContinue, which must not skip a rejection. (G11)
         Context known = guardContext;
         return known != null

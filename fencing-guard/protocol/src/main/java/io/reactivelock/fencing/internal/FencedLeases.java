@@ -143,12 +143,13 @@ public final class FencedLeases<C> {
         }
 
         /**
-         * Returns whether an error rejects the token of cancelled work. The next holder can overtake a statement that
-         * was in flight at the cancellation, which is no reason for an alert.
+         * Signals an error, and reports it to the observer unless it rejects the token of cancelled work. The next
+         * holder can overtake a statement that was in flight at the cancellation, which is no reason for an alert.
          */
-        boolean rejectsCancelledWork(Throwable error) {
+        <T> Mono<T> fail(Throwable error) {
             FencingToken token = error instanceof StaleTokenException stale ? tokens.get(stale.resource()) : null;
-            return token != null && CancelledWork.isRecorded(token);
+            Mono<T> failed = Mono.error(error);
+            return token != null && CancelledWork.isRecorded(token) ? failed : guard().observed(failed);
         }
 
         /** Returns the nested lock calls in a Context that belong to these leases. */

@@ -157,14 +157,7 @@ class FencedR2dbcConnectionTest {
     @CsvSource({"true, 0", "false, 1"})
     void reportsALateStatementAsStaleUnlessItsWorkWasCancelled(boolean isCancelled, int reports) { // C5
         List<StaleTokenException> reported = new CopyOnWriteArrayList<>();
-        FencingGuardObserver observer = new FencingGuardObserver() {
-            @Override
-            public void refused(StaleTokenException refusal) {
-                reported.add(refusal);
-            }
-        };
-        R2dbcFencingGuard observed = R2dbcFencingGuard.create(
-                factory, FencingGuardOptions.defaults().replyTimeout(NEVER).observer(observer));
+        R2dbcFencingGuard observed = reportingTo(reported);
         LockRequest lock =
                 LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER).waitTime(PATIENCE);
         Flux<Connection> work = observed.withLockMany(
@@ -181,6 +174,45 @@ class FencedR2dbcConnectionTest {
 
         assertThatThrownBy(() -> statement.block(PATIENCE)).isInstanceOf(StaleTokenException.class);
         assertThat(reported).hasSize(reports);
+    }
+
+    /** A cancellation can release the outer lease before it reaches a nested call on another thread. */
+    @Test
+    void doesNotReportALateWriteOfACancelledNestedCall() { // C5
+        List<StaleTokenException> reported = new CopyOnWriteArrayList<>();
+        R2dbcFencingGuard observed = reportingTo(reported);
+        LockRequest lock =
+                LockRequest.of(UUID.randomUUID().toString()).leaseTime(NEVER).reentrant();
+        Connection late = observed.withLockMany(
+                        locks,
+                        lock,
+                        outer -> observed.withLockMany(
+                                        locks,
+                                        lock,
+                                        inner ->
+                                                checked.create(factory.create()).concatWith(Mono.never()))
+                                .cancelOn(Schedulers.fromExecutor(delayed -> {})))
+                .blockFirst(PATIENCE);
+
+        Mono<Void> write = Mono.usingWhen(
+                Mono.just(late),
+                connection -> Mono.from(connection.beginTransaction())
+                        .then(execute(connection, "DELETE FROM balance WHERE false")),
+                Connection::close);
+
+        assertThatThrownBy(() -> write.block(PATIENCE)).isInstanceOf(StaleTokenException.class);
+        assertThat(reported).isEmpty();
+    }
+
+    private R2dbcFencingGuard reportingTo(List<StaleTokenException> reported) {
+        FencingGuardObserver observer = new FencingGuardObserver() {
+            @Override
+            public void refused(StaleTokenException refusal) {
+                reported.add(refusal);
+            }
+        };
+        return R2dbcFencingGuard.create(
+                factory, FencingGuardOptions.defaults().replyTimeout(NEVER).observer(observer));
     }
 
     private static Mono<Void> execute(Connection connection, String sql) {
