@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.speed.adapter.Adapter;
 import io.reactivelock.speed.adapter.AdapterCycle;
 import io.reactivelock.speed.cancel.CancelQuestion;
@@ -280,6 +281,7 @@ class SmokeTest {
 
     @Test
     void findsNoLeakAfterCancelledAcquires() {
+        KnownTokens.noteGrants(); // as after a benchmark with a fenced pool
         QuestionResult answer = ask(new CancelQuestion());
 
         assertThat(answer.values().get(Key.CANCEL_LEAKS))

@@ -103,13 +103,11 @@ public final class CancelQuestion implements Question {
             waitOnce(uri, locks);
             Storm storm = new Storm(plan.cancels(), (name, hold) -> ours(locks, request(name, plan), hold));
             storm.cancel(plan.cancels() / 10); // creates the one-time objects before the heap baseline
-            storm.calm(); // the last reply stays referenced, so end both heap samples with a release
             settled(plan, redis);
-            heap.before();
+            heap.before(storm::calm);
             storm.cancel(plan.cancels());
             left = settled(plan, redis);
-            storm.calm();
-            heap.after(patience(plan));
+            heap.after(storm::calm, patience(plan));
         } finally {
             locks.close().block();
         }

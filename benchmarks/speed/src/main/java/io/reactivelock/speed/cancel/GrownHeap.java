@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import reactor.core.publisher.Flux;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * The Reactive Lock classes that have more instances after a storm than before, such as leaked waiters, timers or
@@ -19,23 +20,23 @@ final class GrownHeap {
     private Map<String, Long> before = Map.of();
     private Map<String, Long> grown = Map.of();
 
-    void before() {
-        before = instances();
+    void before(Runnable cycles) {
+        before = instances(cycles);
     }
 
     /** Samples the heap until no class has more instances than before, or until the timeout. */
-    void after(Duration patience) {
+    void after(Runnable cycles, Duration patience) {
         long begun = System.nanoTime();
-        Flux.interval(Duration.ZERO, BETWEEN_LOOKS)
+        Flux.interval(Duration.ZERO, BETWEEN_LOOKS, Schedulers.boundedElastic())
                 .onBackpressureDrop()
-                .doOnNext(tick -> look())
+                .doOnNext(tick -> look(cycles))
                 .takeUntil(tick -> grown.isEmpty() || System.nanoTime() - begun > patience.toNanos())
                 .blockLast();
     }
 
-    private void look() {
+    private void look(Runnable cycles) {
         Map<String, Long> more = new TreeMap<>();
-        instances().forEach((name, count) -> {
+        instances(cycles).forEach((name, count) -> {
             long difference = before.containsKey(name) ? count - before.get(name) : count;
             if (difference > 0) {
                 more.put(name, difference);
@@ -44,7 +45,13 @@ final class GrownHeap {
         grown = more;
     }
 
-    private static Map<String, Long> instances() {
+    /**
+     * Runs a few ordinary cycles before counting. They replace the last reply, which stays referenced, and let weak
+     * tables remove their collected entries.
+     */
+    private static Map<String, Long> instances(Runnable cycles) {
+        System.gc();
+        cycles.run();
         Map<String, Long> instances = new HashMap<>(Heap.instances(OURS, THESE));
         // leftover lambdas are only an assembled chain that is still referenced and holds no resources
         instances.keySet().removeIf(name -> name.contains("$$Lambda"));
