@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
@@ -52,6 +53,7 @@ final class GrownHeap {
     private static Map<String, Long> instances(Runnable cycles) {
         System.gc();
         cycles.run();
+        Mono.delay(BETWEEN_LOOKS).block(); // finished commands stay referenced for a moment
         Map<String, Long> instances = new HashMap<>(Heap.instances(OURS, THESE));
         // leftover lambdas are only an assembled chain that is still referenced and holds no resources
         instances.keySet().removeIf(name -> name.contains("$$Lambda"));
