@@ -6,6 +6,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import reactor.core.publisher.Mono;
@@ -16,6 +17,10 @@ final class PermitLines {
     private static final Mono<AttemptResult> HELD_BACK = Mono.just(new AttemptResult.Busy(null));
 
     private final Map<String, PermitLine> lines = new ConcurrentHashMap<>();
+
+    /** The requests in Redis's queue. They skip the line, because a handed-off permit is idle until they confirm it. */
+    private final Set<Holder> queued = ConcurrentHashMap.newKeySet();
+
     private final LocalTurns turns;
     private final Scheduler timer;
     private final Alarm alarm;
@@ -28,22 +33,26 @@ final class PermitLines {
 
     /** Sends the attempt, or answers "busy" and signals the holder's turn later. */
     Mono<AttemptResult> enqueue(AcquireCommand command, Mono<AttemptResult> attempt) {
+        Mono<AttemptResult> send = attempt.doOnNext(reply -> onReply(command, reply));
         return Mono.defer(() -> {
             PermitLine line = lines.get(command.name());
-            if (line == null || !turns.hasListener()) {
-                return attempt.doOnNext(reply -> openIfQueued(command, reply));
+            if (line == null || !turns.hasListener() || queued.contains(command.holder())) {
+                return send;
             }
             boolean isHeldBack = line.holdsBack(command.holder(), command.permits(), now());
             turns.emit();
-            return isHeldBack ? HELD_BACK : attempt;
+            return isHeldBack ? HELD_BACK : send;
         });
     }
 
-    private void openIfQueued(AcquireCommand command, AttemptResult reply) {
+    private void onReply(AcquireCommand command, AttemptResult reply) {
         if (reply instanceof AttemptResult.Queued) {
+            queued.add(command.holder());
             lines.computeIfAbsent(
                     command.name(), name -> new PermitLine(command.permits().limit(), turns, now()));
             alarm.set(PermitLine.TICK);
+        } else {
+            queued.remove(command.holder());
         }
     }
 
@@ -52,7 +61,7 @@ final class PermitLines {
     }
 
     Mono<Void> leave(String name, Holder holder, Mono<Void> leave) {
-        return sendThen(name, leave, line -> line.onLeave(holder, now()));
+        return sendThen(name, leave.doFirst(() -> queued.remove(holder)), line -> line.onLeave(holder, now()));
     }
 
     /** Sends the call first, so that the attempts which it makes room for follow it. They do not await its reply. */

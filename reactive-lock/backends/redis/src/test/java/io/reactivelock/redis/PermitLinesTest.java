@@ -20,6 +20,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -134,6 +136,39 @@ class PermitLinesTest {
 
         assertThat(log).containsExactly(second, third);
         assertThat(isSent(third, 1)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("a request that Redis has queued confirms its hand-off at once, even if the line no longer counts it")
+    void neverHoldsBackAQueuedRequest(boolean keepsLineOpen) {
+        assertThat(isSent(second, 1)).isTrue();
+        for (int i = 0; i < 220; i++) {
+            time.advanceTimeBy(ofMillis(5));
+            if (keepsLineOpen) {
+                release(holder());
+            }
+        }
+        assertThat(isSent(holder(), 1)).isTrue();
+        takeAllAfterQuickReleases();
+        assertThat(isSent(third, 1)).isFalse();
+
+        assertThat(isSent(second, 1)).isTrue();
+    }
+
+    @Test
+    @DisplayName("G7: a queued request is forgotten when it is granted or leaves")
+    void forgetsAQueuedRequest() {
+        isSent(second, 1);
+        isSent(third, 1);
+        get(lines.enqueue(
+                new AcquireCommand("a", second, LEASE, 0, 1, new Permits(1, LIMIT)),
+                Mono.just(new AttemptResult.Granted(1, 1, false, LEASE))));
+        release(second);
+        lines.leave("a", third, Mono.empty()).subscribe();
+        takeAllAfterQuickReleases();
+
+        assertThat(List.of(isSent(second, 1), isSent(third, 1))).containsOnly(false);
     }
 
     @Test
