@@ -32,6 +32,13 @@ class MySqlErrorsTest {
         assertThat(errors.endsConnection(error)).isEqualTo(endsConnection);
     }
 
+    @ParameterizedTest
+    @CsvSource({"OPEN, TRANSIENT", "COMMIT, UNKNOWN"})
+    void aFullDiskIsRetryableOnlyBeforeTheCommit(Stage stage, Kind kind) { // E9
+        assertThat(((FencingGuardException) errors.translateUserError("write", stage, new Numbered(1021))).kind())
+                .isEqualTo(kind);
+    }
+
     @Test
     void aWrongPasswordInsideADriversErrorIsPermanent() { // E9
         Throwable wrapped = new IllegalStateException("cannot connect", new Numbered(1045));
