@@ -23,7 +23,7 @@ public final class StatementText {
             "(?:[\\s(]++|--[^\\n\\r]*+|/\\*(?!M?!)(?:[^*/]++|\\*(?!/)|/(?!\\*))*+\\*/)*+([a-z]++)", FLAGS);
 
     private static final Pattern CHANGE =
-            Pattern.compile("\\b(?:insert|update|delete|merge|into)\\b(?<!for update)", FLAGS);
+            Pattern.compile("\\b(?:insert|update|delete|merge|into)\\b(?<!for update|for no key update)", FLAGS);
     private static final Pattern ROW_LOCK = Pattern.compile("\\b(?:update|share)\\b", FLAGS);
 
     /**

@@ -18,6 +18,7 @@ class PostgresClassifierTest {
             SELECT 'a; COMMIT; update(', $x$; DELETE $x$         | READ
             SELECT E'\\'; DELETE FROM item; --'                  | READ
             SELECT * FROM item FOR UPDATE                        | QUERY
+            SELECT * FROM item FOR NO KEY UPDATE                 | QUERY
             SELECT pg_advisory_unlock(5)                         | READ
             SELECT pg_advisory_unlock_shared(5, 6)               | READ
             SELECT pg_advisory_unlock(sell(1))                   | QUERY
