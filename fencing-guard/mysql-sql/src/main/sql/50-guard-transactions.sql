@@ -150,6 +150,12 @@ whole: BEGIN
             CALL fencing_guard_end_check(p_resource, p_token - 1);
             SET p_lock_seconds = LEAST(CAST(@fencing_guard_wait AS SIGNED), p_lock_seconds) - 1, p_grace_millis = 0;
         END;
+        -- This search must precede the write. A transaction that has passed its commit check locks the index entry, and
+        -- MariaDB runs no handler if the UPDATE times out there, so the fallback would never terminate it.
+        CALL fencing_guard_quick_find(v_names, v_transaction);
+        IF v_transaction IS NOT NULL THEN
+            LEAVE attempt;
+        END IF;
         -- The check columns let the next holder, of any release, terminate this session if it pauses.
         UPDATE fencing_guard FORCE INDEX (PRIMARY)
         SET token = p_token, holder = p_holder, advanced_at = UTC_TIMESTAMP(6),
@@ -170,10 +176,9 @@ whole: BEGIN
             INSERT INTO fencing_guard (resource, token, holder, advanced_at)
             VALUES (p_resource, p_token, p_holder, UTC_TIMESTAMP(6));
         END IF;
-        -- The search must follow the write, which keeps further statements from passing their check.
-        CALL fencing_guard_quick_find(v_names, v_transaction);
+        -- This search must follow the write, which keeps further statements from passing their check.
         CALL fencing_guard_quick_find(CONCAT(v_names, 's'), v_statement);
-        IF v_transaction IS NULL AND v_statement IS NULL AND CONCAT(@@read_only) IN ('0', 'OFF') THEN
+        IF v_statement IS NULL AND CONCAT(@@read_only) IN ('0', 'OFF') THEN
             IF v_is_new THEN
                 COMMIT AND NO CHAIN NO RELEASE;
                 UPDATE fencing_guard FORCE INDEX (PRIMARY)

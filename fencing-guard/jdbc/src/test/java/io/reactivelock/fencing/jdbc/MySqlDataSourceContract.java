@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import reactor.core.publisher.Mono;
 
@@ -140,6 +143,37 @@ abstract class MySqlDataSourceContract extends DataSourceContract {
                 connection.commit();
             }
         });
+    }
+
+    /** MariaDB runs no handler of the procedure after this timeout. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void leavesThePoolUnchangedAfterATimeoutOnTheIndexEntry(boolean autoCommit) throws SQLException { // G7
+        use(database.host(), database.port(), 1, autoCommit);
+        DataSource brief = JdbcFencingGuard.create(
+                        pool,
+                        FencingGuardOptions.defaults()
+                                .lockTimeout(Duration.ofSeconds(1))
+                                .replyTimeout(PATIENCE))
+                .dataSource();
+        String update = "UPDATE balance SET amount = 1 WHERE resource = '" + resource + "'";
+        blocking.runWithLock(request, lease -> new JdbcTemplate(fenced).update(update));
+        String held = mySql.user()
+                .execute("SELECT CONCAT_WS(':', HEX(resource), token, HEX(holder), '0,') FROM fencing_guard"
+                        + " WHERE resource = '" + resource + "'")
+                .get(0);
+
+        try (Connection previous = mySql.user().connect()) {
+            previous.setAutoCommit(false);
+            previous.createStatement().execute("CALL fencing_guard_hold('" + held + "', 'check', 100, FALSE)");
+
+            assertThatThrownBy(() -> blocking.runWithLock(request, lease -> new JdbcTemplate(brief).update(update)))
+                    .hasStackTraceContaining("still open");
+        }
+
+        assertThat(new JdbcTemplate(pool).queryForObject("SELECT @@innodb_lock_wait_timeout", Long.class))
+                .isEqualTo(77);
+        database.awaitIdle();
     }
 
     @Test

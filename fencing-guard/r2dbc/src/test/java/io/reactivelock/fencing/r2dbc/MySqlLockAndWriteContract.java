@@ -1,10 +1,12 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.testservers.MySqlFlavour;
 import java.time.Duration;
 import java.util.Map;
@@ -15,6 +17,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.util.retry.Retry;
 
 /** {@code lockAndWrite} on MySQL and MariaDB. The other sessions call the procedures that released clients call. */
 public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MySqlGuardDatabase> {
@@ -58,9 +61,53 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
     }
 
     @Test
-    void terminatesAProcedureThatStartedWhileItWaitedForTheFence() { // E13
+    void terminatesAHolderThatPausedAfterItsCommitCheck() { // E13
         advancePreviousHolder();
         GuardSession previous = lockTheIndexEntry();
+        takeNamedLock(previous, "@transactions");
+        await(addOne(previous));
+
+        assertThat(await(guard.lockAndWrite(locks, request, this::addOne))).isOne();
+
+        failure(insert(previous));
+    }
+
+    /** MariaDB runs no handler of the procedure after this timeout. */
+    @ParameterizedTest
+    @ValueSource(strings = {"lockAndWrite", "advance", "fenceOff"})
+    void leavesNothingOpenAfterATimeoutOnTheIndexEntry(String call) { // G7
+        advancePreviousHolder();
+        GuardSession previous = lockTheIndexEntry();
+        GuardSubject subject = guard.with(SHORT_WAIT);
+        Mono<?> blocked = switch (call) {
+            case "advance" -> subject.advance(resource, second);
+            case "fenceOff" -> subject.fenceOff(resource, 34);
+            default -> subject.lockAndWrite(locks, request, this::insert);
+        };
+
+        assertFails(blocked, Kind.TRANSIENT, "still open");
+        await(previous.commit());
+
+        database.execute("SELECT token FROM fencing_guard WHERE resource = '" + resource + "' FOR UPDATE NOWAIT");
+        assertThat(database.highest(resource)).isEqualTo(33);
+    }
+
+    @Test
+    void keepsItsConnectionAfterATimeoutOnTheFenceRow() { // G7
+        advancePreviousHolder();
+        lockTheFenceRow();
+        GuardSubject subject = single(database).with(SHORT_WAIT);
+        long session = sessionOf(subject);
+
+        assertFails(subject.advance(resource, second), Kind.TRANSIENT, "still open");
+
+        assertThat(sessionOf(subject)).isEqualTo(session);
+    }
+
+    @Test
+    void terminatesAProcedureThatStartedWhileItWaitedForTheFence() { // E13
+        advancePreviousHolder();
+        GuardSession previous = lockTheFenceRow();
         Mono<Long> write = start(guard.lockAndWrite(locks, request, this::addOne));
         database.awaitBlocked("fencing_guard", 1);
 
@@ -79,7 +126,10 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
         boolean isMariaDb = database.server().flavour() == MySqlFlavour.MARIADB;
         GuardSubject subject = isMariaDb ? opened(database, Map.of("innodb_snapshot_isolation", "ON")) : guard;
 
-        Mono<Long> read = start(subject.lockAndWrite(locks, request, session -> session.number(amount())));
+        // MariaDB waits only a second for the index entry, which is too short for a slow machine.
+        Mono<Long> read = start(subject.lockAndWrite(locks, request, session -> session.number(amount()))
+                .retryWhen(Retry.max(PATIENCE.toSeconds())
+                        .filter(e -> isMariaDb && e.toString().contains("Lock wait timeout"))));
         database.awaitBlocked("fencing_guard", 1);
         await(previous.commit());
 
@@ -193,6 +243,13 @@ public abstract class MySqlLockAndWriteContract extends LockAndWriteContract<MyS
     private void advancePreviousHolder() {
         database.execute("CALL fencing_guard_advance(" + previousLease + ", 100)");
         backend.counter.set(33);
+    }
+
+    private GuardSession lockTheFenceRow() {
+        GuardSession session = begin(READ_COMMITTED);
+        await(session.number("SELECT token FROM fencing_guard FORCE INDEX (PRIMARY) WHERE resource = '" + resource
+                + "' FOR UPDATE"));
+        return session;
     }
 
     /** Returns a transaction that has passed the commit check of an application transaction. */

@@ -136,11 +136,9 @@ final class MySqlFences implements Fences {
     }
 
     private Mono<Reply> sendAdvance(MonitoredSession<?> session, String resource, FencingToken token, FenceCall call) {
-        return shared.fallback()
-                .send(
-                        session,
-                        () -> session.send(Sql.of(call)),
-                        () -> session.send(fence.olderAdvance(resource, token)));
+        Supplier<Mono<Reply>> older = () -> session.send(fence.olderAdvance(resource, token));
+        return MySqlAdvanceCleanup.around(
+                session, errors, shared.fallback().send(session, () -> session.send(call), older));
     }
 
     /** Calls a procedure that replies with a row, or its older version, and reports the sessions that it terminated. */
@@ -167,7 +165,8 @@ final class MySqlFences implements Fences {
                 call.what(),
                 runner.callProcedures(
                         call.what(),
-                        session -> send(session, Sql.of(call), MySqlSchemaFallback.FENCE_OFF)
+                        session -> MySqlAdvanceCleanup.around(
+                                        session, errors, send(session, Sql.of(call), MySqlSchemaFallback.FENCE_OFF))
                                 .map(reply -> reply.text().equals(MySqlFenceSql.COMMITTED))
                                 .onErrorMap(e -> errors.ofFence(call.what(), e))));
     }

@@ -56,8 +56,10 @@ record MySqlLeaseChecker(
                 isSimple ? () -> shared.shortcuts().send("fencing_guard_quick_enter", quick, general) : general;
         Supplier<Mono<Reply>> advancing = () -> monitored.send(
                 isSimple ? sql.advanceOneAndEnter(tokens, steps) : sql.advanceAndEnter(tokens, due, steps));
-        Mono<Reply> call =
-                due.isEmpty() ? onAnySchema.get() : shared.fallback().send(monitored, advancing, onAnySchema);
+        Mono<Reply> call = due.isEmpty()
+                ? onAnySchema.get()
+                : MySqlAdvanceCleanup.around(
+                        monitored, shared.errors(), shared.fallback().send(monitored, advancing, onAnySchema));
         return call.doOnNext(shared::reportTerminated)
                 .onErrorMap(this::translateCheckError)
                 .then();
