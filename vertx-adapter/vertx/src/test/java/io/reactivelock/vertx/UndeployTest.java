@@ -33,6 +33,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
@@ -259,7 +260,11 @@ class UndeployTest {
 
         assertThat(waits.isComplete()).isFalse();
         slow.whenCalled(LockOperation.RELEASE, 2).block(PATIENCE);
-        replies.advanceTimeBy(Duration.ofSeconds(1));
+        // A call is counted before its reply is scheduled, so a single advance could come too early.
+        Mono.delay(Duration.ofMillis(1))
+                .doOnNext(tick -> replies.advanceTimeBy(Duration.ofSeconds(1)))
+                .repeat(() -> !waits.isComplete())
+                .blockLast(PATIENCE);
         waits.await();
     }
 
