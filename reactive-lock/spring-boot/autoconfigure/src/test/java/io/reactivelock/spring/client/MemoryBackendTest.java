@@ -1,0 +1,56 @@
+package io.reactivelock.spring.client;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.locked.LockedAutoConfiguration;
+import io.reactivelock.testkit.ContractTime;
+import io.reactivelock.testkit.LockNotesContract;
+import org.junit.jupiter.api.Test;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.scheduling.annotation.Scheduled;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+class MemoryBackendTest implements LockNotesContract {
+    private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
+    private final LockBackend backend = new MemoryBackend();
+
+    MemoryBackendTest() {
+        backend.start(scheduler);
+    }
+
+    @Override
+    public LockBackend backend() {
+        return backend;
+    }
+
+    @Override
+    public ContractTime time() {
+        return ContractTime.virtual(scheduler);
+    }
+
+    static class Report {
+        @Scheduled(cron = "0 0 0 29 2 *")
+        @Locked(name = "job:report", oncePerPeriod = true)
+        public String write() {
+            return "written";
+        }
+    }
+
+    @Test
+    void runsAJobOncePerPeriod() {
+        new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(
+                        ChosenStoreAutoConfiguration.class,
+                        ReactiveLockAutoConfiguration.class,
+                        LockedAutoConfiguration.class))
+                .withPropertyValues("reactive-lock.store=memory")
+                .withBean(Report.class)
+                .run(context -> {
+                    assertThat(context.getBean(Report.class).write()).isEqualTo("written");
+                    assertThat(context.getBean(Report.class).write()).isNull();
+                });
+    }
+}
