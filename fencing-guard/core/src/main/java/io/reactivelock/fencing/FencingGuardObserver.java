@@ -38,11 +38,12 @@ public interface FencingGuardObserver {
     }
 
     /**
-     * Called after a token became the highest of its resource, or already was the highest.
+     * Called after a token became the highest of its resource, or already was the highest. If {@code lockAndWrite}
+     * advances in the transaction of its work, this call precedes the work, and a rollback can still undo the advance.
      *
      * @param resource the resource to write
      * @param token the token
-     * @param took the time from the call to the commit
+     * @param took the time from the call to the commit, or to the start of the work that shares its transaction
      */
     default void advanced(String resource, FencingToken token, Duration took) {}
 

@@ -15,6 +15,7 @@ import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
 import io.reactivelock.pgguard.internal.Futures;
 import io.reactivelock.pgguard.internal.Tuples;
+import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.vertx.VertxLease;
 import io.reactivelock.vertx.VertxLockClient;
 import io.reactivelock.vertx.internal.VertxVersion;
@@ -396,28 +397,16 @@ public final class VertxFencingGuard {
             VertxLockClient locks, LockRequest request, Function<? super VertxLease, ? extends Future<T>> work) {
         Objects.requireNonNull(locks, "locks");
         Objects.requireNonNull(work, "work");
-        return grant(
-                locks,
-                GrantRetry.first(request, options),
-                (retry, lease) -> leases.has(lease) && !guard.awaitsAdvance(lease.token())
-                        // passing the promise itself would load a type that Vert.x 4 lacks, before create() can say so
-                        ? Future.<T>future(begun -> work.apply(lease).onComplete(begun::complete, begun::fail))
-                        : leases.during(
-                                lease,
-                                held -> advance(held.name(), held.token())
-                                        .recover(error -> Future.failedFuture(retry.advanceFailed(error)))
-                                        // if the lease has ended, withLock reports the loss
-                                        .<T>compose(
-                                                done -> held.isValid() ? work.apply(held) : Future.succeededFuture())));
+        return grant(locks, GrantRetry.first(request, options), (retry, lease) -> afterAdvance(retry, lease, work));
     }
 
     /**
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
      * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
      *
-     * <p>Read inside the work, through its connection. The transaction then usually advances the fence itself,
-     * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
-     * most once.
+     * <p>Read inside the work, through its connection. The work runs at most once. The advance usually commits with the
+     * work, which saves a round trip and a commit. Failed work may therefore undo it, and then does not stop an earlier
+     * holder's delayed write.
      *
      * @param locks the client that acquires the lock
      * @param request the lock request
@@ -429,17 +418,41 @@ public final class VertxFencingGuard {
             VertxLockClient locks, LockRequest request, Function<? super SqlConnection, ? extends Future<T>> work) {
         Objects.requireNonNull(locks, "locks");
         Function<SqlConnection, Mono<T>> statements = Futures.work(work);
-        return grant(
-                locks,
-                GrantRetry.first(request, options),
-                (retry, lease) -> leases.during(
-                        lease,
-                        held -> Futures.start(leases.untilLost(
-                                held.token(),
-                                guard.<T>advanceAndWrite(
-                                        retry,
-                                        held.token(),
-                                        handle -> held.isValid() ? statements.apply(handle) : Mono.empty())))));
+        return grant(locks, GrantRetry.first(request, options), (retry, lease) -> {
+            FencingToken token = lease.token();
+            Function<SqlConnection, Mono<T>> whileValid =
+                    handle -> lease.isValid() ? statements.apply(handle) : Mono.empty();
+            // A nested call commits its advance first, because the outer lease outlasts a rollback of the work. (A17)
+            if (isNested(lease)) {
+                Mono<T> write = guard.write(lease.name(), token, null, whileValid);
+                return afterAdvance(retry, lease, held -> writeUntilLost(held, write));
+            }
+            return writeUntilLost(lease, guard.advanceAndWrite(retry, lease.name(), token, whileValid));
+        });
+    }
+
+    private <T> Future<T> writeUntilLost(VertxLease lease, Mono<T> write) {
+        return leases.during(lease, held -> Futures.start(leases.untilLost(held.token(), write)));
+    }
+
+    /** Advances the fence, unless an enclosing call has done so, and then runs the work. */
+    private <T> Future<T> afterAdvance(
+            GrantRetry retry, VertxLease lease, Function<? super VertxLease, ? extends Future<T>> work) {
+        if (leases.has(lease) && !guard.awaitsAdvance(lease.token())) {
+            // passing the promise itself would load a type that Vert.x 4 lacks, before create() can say so
+            return Future.future(begun -> work.apply(lease).onComplete(begun::complete, begun::fail));
+        }
+        return leases.during(
+                lease,
+                held -> advance(held.name(), held.token())
+                        // a nested call cannot get another token
+                        .recover(error -> Future.failedFuture(isNested(held) ? error : retry.advanceFailed(error)))
+                        // if the lease has ended, withLock reports the loss
+                        .<T>compose(done -> held.isValid() ? work.apply(held) : Future.succeededFuture()));
+    }
+
+    private static boolean isNested(VertxLease lease) {
+        return KnownTurns.of(lease.token()) != null;
     }
 
     private Future<Long> update(Update update, FencingToken token, String sql, Tuple parameters) {

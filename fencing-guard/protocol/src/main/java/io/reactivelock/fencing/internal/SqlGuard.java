@@ -43,7 +43,8 @@ import reactor.util.context.ContextView;
  * ---------------  --------------------------------------------  -------------------  ---------------------
  * with the grant   withLock, if the lock backend uses the same   that of the grant    Lease.hasAdvanced
  *                  pool and finds the fence free
- * in the write     lockAndWrite, if advancesInWrite()            that of the work     nobody
+ * in the write     lockAndWrite, if advancesInWrite() and the    that of the work     Lease.hasAdvanced on R2DBC
+ *                  call is not nested
  * at the first     a thread holds a lease, and uses a fenced     its own, on the      AdvanceRegistry
  * JDBC statement   DataSource                                    same connection
  * alone            withLock, advance, and the JDBC guard's write its own              AdvanceRegistry, if the
@@ -238,34 +239,42 @@ public final class SqlGuard<C> {
 
     /**
      * Returns whether {@link #advanceAndWrite} tries to use one commit. The dialect may still need two. The result is
-     * false on a fenced pool, where the application's own writes commit separately, and therefore need a committed
-     * advance.
+     * false if other transactions check the lease, as on a fenced pool, because they need a committed advance.
      */
     public boolean advancesInWrite() {
-        return !runner.fenced.isUsed();
+        return !isRecorded();
     }
 
-    /** Advances the fence and runs the work in a guarded transaction, with one commit where that is safe. (E2) */
+    /**
+     * Advances the fence and runs the work in a guarded transaction, with one commit where that is safe. A rollback may
+     * undo the advance, so the lease must end with this call. A nested lock call must advance separately. (E2)
+     */
     public <T> Mono<T> advanceAndWrite(
-            GrantRetry grant, FencingToken token, Function<? super C, ? extends Publisher<? extends T>> work) {
-        String resource = grant.request().name();
+            GrantRetry grant,
+            String resource,
+            FencingToken token,
+            Function<? super C, ? extends Publisher<? extends T>> work) {
         if (!advancesInWrite()) {
             return advance(resource, token).onErrorMap(grant::advanceFailed).then(write(resource, token, null, work));
         }
         GuardTransaction.Plan plan = fences.advancingWrite(resource, token);
         return Mono.defer(() -> {
-            // Only a rejection of this resource before the work is a failed advance, which a new grant may fix. A retry
-            // after any later rejection would run the work twice.
+            long since = observation.isObserved() ? observation.moment() : 0;
             AtomicBoolean hasBegun = new AtomicBoolean();
             return this.<T>write(plan, resource, token, null, connection -> {
                         hasBegun.set(true);
+                        observation.advanced(resource, token, since);
                         return work.apply(connection);
                     })
-                    .onErrorMap(
-                            StaleTokenException.class,
-                            stale -> hasBegun.get() || !stale.resource().equals(resource)
-                                    ? stale
-                                    : grant.advanceFailed(stale));
+                    .onErrorMap(StaleTokenException.class, stale -> {
+                        // Only a rejection of this resource before the work is a failed advance, which a new grant
+                        // may fix. A retry after any later rejection would run the work twice.
+                        if (hasBegun.get() || !stale.resource().equals(resource)) {
+                            return stale;
+                        }
+                        TokenFloors.refused(token, stale.highest());
+                        return grant.advanceFailed(stale);
+                    });
         });
     }
 

@@ -84,8 +84,25 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
             LockClient locks, GrantRetry grant, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         return locks.<T>withLock(
                         grant.request(),
-                        lease -> guard.<T>advanceAndWrite(grant, lease.token(), whileValid(lease, work)))
+                        lease -> lease.isReentry() ? writeNested(lease, work) : advanceAndWrite(grant, lease, work))
                 .onErrorResume(error -> grant.failed(error, next -> acquireAndWrite(locks, next, work), Mono::error));
+    }
+
+    /** Notes the advance before its commit, because a nested call's own advance would wait for this transaction. */
+    private <T> Mono<T> advanceAndWrite(
+            GrantRetry grant, Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        return guard.advanceAndWrite(grant, lease.name(), lease.token(), whileValid(lease, connection -> {
+            lease.noteAdvanced(fence());
+            return work.apply(connection);
+        }));
+    }
+
+    /** Commits a nested call's advance first, because the outer lease outlasts a rollback of the work. (A17) */
+    private <T> Mono<T> writeNested(Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        Mono<Void> advance = lease.hasAdvanced(fence())
+                ? Mono.empty()
+                : advance(lease.name(), lease.token()).doOnSuccess(done -> lease.noteAdvanced(fence()));
+        return advance.then(write(lease.name(), lease.token(), whileValid(lease, work)));
     }
 
     /** Wraps the work, so that it does not start if the lease has ended during the wait for the fence. */

@@ -173,9 +173,9 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
      * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
      *
-     * <p>Read inside the work, through its connection. The transaction then usually advances the fence itself,
-     * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
-     * most once.
+     * <p>Read inside the work, through its connection. The work runs at most once. The advance usually commits with the
+     * work, which saves a round trip and a commit. Failed work may therefore undo it, and then does not stop an earlier
+     * holder's delayed write.
      *
      * @param locks the client that acquires the lock
      * @param request the lock request

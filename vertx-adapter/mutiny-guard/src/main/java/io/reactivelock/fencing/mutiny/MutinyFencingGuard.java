@@ -190,9 +190,7 @@ public final class MutinyFencingGuard {
         return grant(
                 locks,
                 GrantRetry.first(request, options),
-                (retry, lease) -> advanceOnce(lease)
-                        .onFailure()
-                        .transform(retry::advanceFailed)
+                (retry, lease) -> advanceOnce(lease, retry)
                         // if the lease has ended, withLock reports the loss
                         .<T>chain(() -> lease.isValid()
                                 ? decorated.apply(lease)
@@ -219,9 +217,8 @@ public final class MutinyFencingGuard {
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. The lock name is the
      * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
      *
-     * <p>Read inside the work, through its connection. The transaction then usually advances the fence itself,
-     * which saves a round trip and a commit. After a rollback, the fence may therefore be unchanged. The work runs at
-     * most once.
+     * <p>Read inside the work, through its connection. The work runs at most once. The advance commits before the work,
+     * so that nested writes under other locks can check this lease too.
      *
      * @param locks the client that acquires the lock
      * @param request the lock request
@@ -231,15 +228,17 @@ public final class MutinyFencingGuard {
      */
     public <T> Uni<T> lockAndWrite(
             MutinyLockClient locks, LockRequest request, Function<? super SqlConnection, Uni<? extends T>> work) {
-        Objects.requireNonNull(locks, "locks");
         Function<io.vertx.sqlclient.SqlConnection, Uni<? extends T>> statements = wrapped(work);
-        return grant(
+        return withLock(
                 locks,
-                GrantRetry.first(request, options),
-                (retry, lease) -> onCaller(guard.<T>advanceAndWrite(
-                        retry,
+                request,
+                lease -> this.<T>lend(
+                        lease.name(),
                         lease.token(),
-                        handle -> lease.isValid() ? Caller.<T>ofCall(() -> statements.apply(handle)) : Mono.empty())));
+                        null,
+                        handle -> lease.isValid()
+                                ? statements.apply(handle)
+                                : Uni.createFrom().<T>nullItem()));
     }
 
     /**
@@ -382,13 +381,16 @@ public final class MutinyFencingGuard {
     }
 
     /** A re-entry skips the advance, which could wait for its holder's own transaction. (A17) */
-    private Uni<Void> advanceOnce(MutinyLease held) {
+    private Uni<Void> advanceOnce(MutinyLease held, GrantRetry retry) {
         return onCaller(Mono.deferContextual(context -> {
             Optional<Lease> lease = Lease.current(context, held.name());
-            return lease.filter(own -> own.isReentry() && own.hasAdvanced(pool)).isPresent()
+            Optional<Lease> nested = lease.filter(Lease::isReentry);
+            return nested.filter(own -> own.hasAdvanced(pool)).isPresent()
                     ? Mono.empty()
                     : guard.advance(held.name(), held.token())
-                            .doOnSuccess(done -> lease.ifPresent(own -> own.noteAdvanced(pool)));
+                            .doOnSuccess(done -> lease.ifPresent(own -> own.noteAdvanced(pool)))
+                            // a nested call cannot get another token
+                            .onErrorMap(error -> nested.isPresent() ? error : retry.advanceFailed(error));
         }));
     }
 
@@ -407,8 +409,7 @@ public final class MutinyFencingGuard {
     /** Avoids {@code transformToMulti}, which in Mutiny 3.3 misses a cancellation while it subscribes to the work. */
     private <T> Multi<T> advanceThenMany(
             MutinyLease lease, GrantRetry retry, Function<MutinyLease, Multi<? extends T>> work) {
-        return Bridge.multi(Bridge.mono(advanceOnce(lease))
-                .onErrorMap(retry::advanceFailed)
+        return Bridge.multi(Bridge.mono(advanceOnce(lease, retry))
                 .thenMany(Flux.defer(() -> lease.isValid() ? Bridge.<T>flux(work.apply(lease)) : Flux.empty())));
     }
 

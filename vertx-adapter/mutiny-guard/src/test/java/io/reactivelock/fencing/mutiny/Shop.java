@@ -84,7 +84,7 @@ final class Shop implements AutoCloseable {
         return IS_VERTX_4 ? client.preparedQuery(sql).execute() : ofDelegate(client, sql);
     }
 
-    private static Uni<? extends Iterable<Row>> ofDelegate(SqlClient client, String sql) {
+    static Uni<? extends Iterable<Row>> ofDelegate(SqlClient client, String sql) {
         return Uni.createFrom()
                 .completionStage(() -> client.getDelegate().query(sql).execute().toCompletionStage());
     }
