@@ -15,6 +15,7 @@ enum GuardVersion {
     FIFTH("/released/fencing_guard-3aca48cd.sql"),
     SIXTH("/released/fencing_guard-1409573e.sql"),
     SEVENTH("/released/fencing_guard-ed47761a.sql"),
+    EIGHTH("/released/fencing_guard-79076176.sql"),
     CURRENT("/io/reactivelock/fencing/postgresql/fencing_guard.sql");
 
     private final String resource;

@@ -66,6 +66,9 @@ class ReleasedSchemaTest {
         "SIXTH, SIXTH",
         "SEVENTH, CURRENT SEVENTH",
         "CURRENT, SEVENTH",
+        "EIGHTH, CURRENT EIGHTH",
+        "CURRENT, EIGHTH",
+        "EIGHTH, EIGHTH",
         "CURRENT, SECOND",
         "CURRENT, FIRST",
         "FIRST, CURRENT FIRST",
@@ -102,7 +105,8 @@ class ReleasedSchemaTest {
                 "FOURTH CURRENT",
                 "FIFTH CURRENT",
                 "CURRENT SIXTH",
-                "CURRENT SEVENTH"
+                "CURRENT SEVENTH",
+                "CURRENT EIGHTH"
             })
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);
