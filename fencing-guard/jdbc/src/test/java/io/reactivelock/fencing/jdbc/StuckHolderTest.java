@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
@@ -27,7 +28,10 @@ import org.postgresql.PGConnection;
 import org.postgresql.copy.CopyIn;
 import reactor.util.retry.Retry;
 
-/** An earlier holder has locked the fence, and stops in the middle of a COPY, which only JDBC can send in parts. */
+/**
+ * An earlier holder has locked one fence and created another. It stops in the middle of a COPY, which only JDBC can send
+ * in parts.
+ */
 @Tag("full")
 class StuckHolderTest {
     private final Database database = Database.create(PostgresServer.shared());
@@ -41,6 +45,7 @@ class StuckHolderTest {
         earlier.setAutoCommit(false);
         try (Statement statement = earlier.createStatement()) {
             statement.execute("SELECT FROM fencing_guard WHERE resource = 'a' FOR UPDATE");
+            statement.execute("SELECT fencing_guard_try_enter_2('new', 1, repeat('1', 32), 120000, 120000)");
         }
         PGConnection driver = earlier.unwrap(PGConnection.class);
         copy = driver.getCopyAPI().copyIn("COPY log (resource) FROM STDIN");
@@ -52,7 +57,7 @@ class StuckHolderTest {
 
     @AfterEach
     void drop() throws SQLException {
-        earlier.close();
+        earlier.abort(Runnable::run);
         database.execute("DROP SCHEMA " + database.schema() + " CASCADE");
     }
 
@@ -60,9 +65,23 @@ class StuckHolderTest {
     void theSwitchSparesIt() throws SQLException { // E13
         database.execute("CREATE FUNCTION fencing_guard_ends_no_session() RETURNS void LANGUAGE sql AS ''");
 
-        database.execute("SELECT fencing_guard_end_stuck_2('a', 2)");
+        database.execute("SELECT fencing_guard_end_stuck_2('a', 2), fencing_guard_end_stuck_2('new', 2)");
 
         assertThat(copy.endCopy()).isZero();
+    }
+
+    @Test
+    void aSearchForAnotherNewNameSparesIt() throws SQLException { // E13
+        database.execute("SELECT fencing_guard_end_stuck_2('other', 2), fencing_guard_end_stuck('other', 2)");
+
+        assertThat(copy.endCopy()).isZero();
+    }
+
+    @Test
+    void aSearchForTheFenceThatItHasCreatedTerminatesIt() { // E13
+        database.execute("SELECT fencing_guard_end_stuck_2('new', 2)");
+
+        assertThatThrownBy(copy::endCopy).isInstanceOf(SQLException.class);
     }
 
     /** The schema of the previous release lacks the newer routine. */

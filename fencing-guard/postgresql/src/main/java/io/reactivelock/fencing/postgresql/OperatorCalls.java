@@ -14,8 +14,8 @@ import java.util.Optional;
 
 /**
  * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}, for drivers. Send them in
- * auto-commit. Except for {@code endStuck}, they use no function of the schema, so they need no upgrade. The methods
- * send nothing, and throw immediately for invalid arguments. Thread-safe.
+ * auto-commit. {@code fenceOff}, {@code highestToken} and {@code blocker} use no function of the schema, so they need no
+ * upgrade. The methods send nothing, and throw immediately for invalid arguments. Thread-safe.
  */
 public final class OperatorCalls {
     private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) " + parameter(1, "text");
@@ -37,13 +37,21 @@ public final class OperatorCalls {
             + " ELSE coalesce((SELECT pg_catalog.concat(token, '@', holder) FROM fencing_guard" + OF_RESOURCE
             + "), '') END";
 
-    /** The row's xmax is the transaction that locks it. Every role may read these columns of another session. */
-    private static final String BLOCKER = "SELECT coalesce((SELECT"
-            + " pg_catalog.format('pid %s, user %L, application %L', pid, usename, application_name)"
-            + " FROM pg_catalog.pg_stat_activity WHERE backend_xid OPERATOR(pg_catalog.=)"
-            + " (SELECT xmax FROM fencing_guard" + OF_RESOURCE + ") LIMIT 1), '')";
+    /** The row's xmax is the transaction that locks it. */
+    private static final String BLOCKER =
+            describeSession("backend_xid", "SELECT xmax FROM fencing_guard" + OF_RESOURCE);
+
+    private static final String FIRST_USER = describeSession("pid", FenceFunction.FIRST_USER.call());
 
     private OperatorCalls() {}
+
+    /** Describes the session whose column equals the query's result. Every role may read these columns. */
+    private static String describeSession(String column, String query) {
+        return "SELECT coalesce((SELECT"
+                + " pg_catalog.format('pid %s, user %L, application %L', pid, usename, application_name)"
+                + " FROM pg_catalog.pg_stat_activity WHERE " + column + " OPERATOR(pg_catalog.=) (" + query
+                + ") LIMIT 1), '')";
+    }
 
     /**
      * Returns the call that ends an earlier holder's session, if it has locked the fence and has stopped in the middle
@@ -65,7 +73,8 @@ public final class OperatorCalls {
      * @param resource the resource to protect
      * @param upTo the highest token to reject, 1 to {@link PostgresFence#MAX_TOKEN}
      * @param options the options with the lock timeout
-     * @return the call; its update count is 1, or 0 if the resource has no fence
+     * @return the call; its update count is 1, or 0 if the resource has no committed fence
+     * @see #awaitFirstUse
      */
     public static FenceCall fenceOff(String resource, long upTo, FencingGuardOptions options) {
         FenceArguments.requireName("resource", resource);
@@ -78,6 +87,28 @@ public final class OperatorCalls {
                 FENCE_OFF,
                 0,
                 List.of(resource, upTo, lockTimeoutMillis));
+    }
+
+    /**
+     * Returns the call that waits for a transaction in which {@link PostgresFence#tryEnter} has created the fence. Send
+     * it if {@link #fenceOff} has found no fence, and then repeat that call. A schema without the function
+     * {@code fencing_guard_await_first_use} has no such transactions.
+     *
+     * @param fenceOff the call that has found no fence
+     * @return the call; its result has no meaning
+     */
+    public static FenceCall awaitFirstUse(FenceCall fenceOff) {
+        return new FenceCall(fenceOff.what(), FenceFunction.AWAIT_FIRST_USE.call(), 0, fenceOff.parameters());
+    }
+
+    /**
+     * Returns the call that finds the session for which {@link #awaitFirstUse} has waited. Send it after a lock timeout.
+     *
+     * @param resource the protected resource
+     * @return the call; its result is one row with a text for {@link #blocked}
+     */
+    public static FenceCall firstUser(String resource) {
+        return new FenceCall("search for the blocking session", FIRST_USER, 0, List.of(resource));
     }
 
     /**

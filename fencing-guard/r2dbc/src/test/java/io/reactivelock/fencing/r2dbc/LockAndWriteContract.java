@@ -212,7 +212,7 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
         }
 
         @Test
-        void needsTheRoundTripsOfAPlainTransactionAndOneMoreForANewFence() {
+        void needsTheRoundTripsOfAPlainTransactionAlsoForANewFence() {
             TcpProxy proxy = proxy();
             GuardSubject distant = behind(proxy, 1);
             RoundTrips trips = new RoundTrips(proxy);
@@ -221,8 +221,8 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
             assertThat(trips.fewest(3, () -> distant.lockAndWrite(locks, request, this::insert)))
                     .isBetween(1, 3);
             assertThat(trips.fewest(
-                            4, () -> distant.lockAndWrite(locks, LockRequest.of(Database.resource()), this::insert)))
-                    .isBetween(1, 4);
+                            3, () -> distant.lockAndWrite(locks, LockRequest.of(Database.resource()), this::insert)))
+                    .isBetween(1, 3);
         }
 
         @Test

@@ -44,15 +44,24 @@ class ReleasedFunctionsTest {
      * may restore the slower body at any time. {@code FirstAdvanceTest} and {@code CachedPlansTest} run both, and any
      * further change needs the same evidence before it gets a new hash here. The lock store's cleanup differs only in
      * writing {@code IN} as {@code = ANY}.
+     *
+     * <p>The routines that let a first use take one transaction must keep their names: a script that restores its raise
+     * or its search for stalled sessions then also restores the trigger or the check that they rely on.
+     * {@code FirstUseTest} runs them after each released script.
      */
-    private static final Map<String, String> EQUIVALENT = Map.of(
-            "reactive_lock_clean", "f3950388",
-            "fencing_guard_before_write_2", "38185465",
-            "fencing_guard_exclude_former_2", "483c5a02",
-            "fencing_guard_after_insert", "3ff0b85c",
-            "fencing_guard_advance_3", "87901cb7",
-            "fencing_guard_try_advance_2", "edb5d8a8",
-            "fencing_guard3_enter_2", "a8afa0f4");
+    private static final Map<String, String> EQUIVALENT = Map.ofEntries(
+            Map.entry("reactive_lock_clean", "f3950388"),
+            Map.entry("fencing_guard_before_write_2", "38185465"),
+            Map.entry("fencing_guard_exclude_former_2", "483c5a02"),
+            Map.entry("fencing_guard_after_insert", "4d67a72a"),
+            Map.entry("fencing_guard_advance_3", "87901cb7"),
+            Map.entry("fencing_guard_try_advance_2", "edb5d8a8"),
+            Map.entry("fencing_guard3_enter_2", "a8afa0f4"),
+            Map.entry("fencing_guard_try_enter_2", "66b26758"),
+            Map.entry("fencing_guard_vet_2", "da912567"),
+            Map.entry("fencing_guard_end_stuck", "3287629f"),
+            Map.entry("fencing_guard_end_stuck_2", "f22326a9"),
+            Map.entry("fencing_guard3_raise", "344df4e2"));
 
     /** The releases that every build compiles. The nightly run adds the others. */
     static Stream<Release> firstAndNewest() {

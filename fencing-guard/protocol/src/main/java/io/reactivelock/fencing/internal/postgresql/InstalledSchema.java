@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.shared.internal.FailureReason;
 import java.util.List;
@@ -34,6 +35,9 @@ final class InstalledSchema {
 
     private static final String LOCATE = query(
             "SELECT space::pg_catalog.regnamespace::pg_catalog.text, pg_catalog.pg_backend_pid(), is_current FROM fence");
+
+    private static final String HAS_FUNCTION = query("SELECT EXISTS (SELECT FROM fence, pg_catalog.pg_proc"
+            + " WHERE pronamespace = space AND proname = $1::pg_catalog.name)");
 
     /** Selects the names of the fence triggers that are disabled or missing. Safety depends on each of them. */
     private static final String DISABLED_TRIGGERS = query("""
@@ -156,6 +160,11 @@ final class InstalledSchema {
                     isVersionKnown = true;
                 })
                 .map(Reply::text);
+    }
+
+    /** Emits whether the guard's own schema has a function. Just calling it could reach another role's namesake. */
+    static Mono<Boolean> hasFunction(MonitoredSession<?> monitored, String name) {
+        return monitored.row(new Sql(HAS_FUNCTION, List.of(name), false, true)).map(Reply::isTrue);
     }
 
     boolean isVersionKnown() {
