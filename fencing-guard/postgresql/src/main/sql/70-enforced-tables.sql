@@ -117,17 +117,15 @@ BEGIN
     SELECT class.relname, format('%I.%I', space.nspname, class.relname) INTO STRICT v_name, v_table
     FROM pg_class AS class JOIN pg_namespace AS space ON space.oid = class.relnamespace WHERE class.oid = p_table;
     v_condition := format('guard_schema.fencing_guard_resource(%1$s, %1$s)', v_table);
-    -- the parameters are the row before and after the write
+    -- The parameters are the row before and after the write. The added line break ends a comment in the expression.
     EXECUTE format('CREATE OR REPLACE FUNCTION %s RETURNS boolean LANGUAGE plpgsql VOLATILE'
         || ' SET search_path = pg_catalog, pg_temp SET standard_conforming_strings = on AS %L',
         v_condition, format($body$#variable_conflict use_column
             BEGIN
                 IF current_user = session_user OR NOT guard_schema.fencing_guard_needs_login('{SELECT}') THEN
                     PERFORM FROM guard_schema.fencing_guard AS fence,
-                        (SELECT (%2$s
-                        )::text COLLATE "C" FROM (SELECT ($1).*) AS %3$I) AS before (resource),
-                        (SELECT (%2$s
-                        )::text COLLATE "C" FROM (SELECT ($2).*) AS %3$I) AS after (resource)
+                        (SELECT (%2$s)::text COLLATE "C" FROM (SELECT ($1).*) AS %3$I) AS before (resource),
+                        (SELECT (%2$s)::text COLLATE "C" FROM (SELECT ($2).*) AS %3$I) AS after (resource)
                     WHERE %1$L::regclass IS NOT NULL AND pg_typeof($1) = %1$L::regtype AND fence.resource = before.resource
                         AND CASE WHEN fence.resource = after.resource THEN fence.xmax = pg_current_xact_id_if_assigned()::xid
                             OR strpos(current_setting('fencing_guard.entered', true),
@@ -138,7 +136,7 @@ BEGIN
                 END IF;
                 RETURN guard_schema.fencing_guard_admits(guard_schema.fencing_guard_resource($1))
                     AND guard_schema.fencing_guard_admits(guard_schema.fencing_guard_resource($2));
-            END$body$, v_table, p_resource, v_name));
+            END$body$, v_table, p_resource || chr(10), v_name));
     EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO PUBLIC', v_condition);
     FOR v_wanted IN
         SELECT operation, sides, name, installed.oid AS existing, ARRAY(

@@ -43,7 +43,7 @@ class ReleasedFunctionsTest {
      * The routines whose current body is only faster than the released one, with a hash of that body. A released script
      * may restore the slower body at any time. {@code FirstAdvanceTest} and {@code CachedPlansTest} run both, and any
      * further change needs the same evidence before it gets a new hash here. The lock store's cleanup differs only in
-     * writing {@code IN} as {@code = ANY}.
+     * writing {@code IN} as {@code = ANY}, and {@code fencing_guard_enforce_3} in how it writes a line break.
      *
      * <p>The routines that let a first use take one transaction must keep their names: a script that restores its raise
      * or its search for stalled sessions then also restores the trigger or the check that they rely on.
@@ -51,6 +51,7 @@ class ReleasedFunctionsTest {
      */
     private static final Map<String, String> EQUIVALENT = Map.ofEntries(
             Map.entry("reactive_lock_clean", "f3950388"),
+            Map.entry("fencing_guard_enforce_3", "a6889bf"),
             Map.entry("fencing_guard_before_write_2", "38185465"),
             Map.entry("fencing_guard_exclude_former_2", "483c5a02"),
             Map.entry("fencing_guard_after_insert", "4d67a72a"),
