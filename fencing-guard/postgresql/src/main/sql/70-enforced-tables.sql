@@ -11,7 +11,17 @@ DECLARE
     v_table oid := coalesce(pg_partition_root(TG_RELID), TG_RELID);
     v_name  text;
 BEGIN
-    IF TG_LEVEL = 'ROW' AND has_table_privilege(v_table, 'SELECT') AND NOT row_security_active(v_table) THEN
+    IF TG_OP = 'TRUNCATE' THEN
+        -- a partition is usually enforced through one of its ancestors
+        v_table := coalesce((SELECT tgrelid FROM pg_trigger WHERE tgname = 'fencing_guard_insert' AND tgparentid = 0
+            AND tgrelid IN (SELECT relid FROM pg_partition_ancestors(TG_RELID))), TG_RELID);
+        RAISE EXCEPTION 'TRUNCATE of table "%" did not pass the guard: no lock permits truncating an enforced table. Delete each row under its lock, or have the owner run in one transaction: %',
+            TG_TABLE_NAME, format(
+                'SELECT fencing_guard_lift(%1$L); TRUNCATE %2$s; SELECT fencing_guard_enforce(%1$L, %3$L)',
+                v_table::regclass, TG_RELID::regclass, TG_ARGV[0])
+            USING ERRCODE = 'FG005';
+    END IF;
+    IF has_table_privilege(v_table, 'SELECT') AND NOT row_security_active(v_table) THEN
         IF TG_OP <> 'INSERT' THEN
             v_name := guard_schema.fencing_guard_resource(OLD);
         END IF;

@@ -284,6 +284,21 @@ public abstract class EnforceContract<D extends GuardDatabase> extends GuardCont
             database.execute(sql("DROP OWNED BY $t; DROP ROLE $t"));
         }
 
+        @ParameterizedTest
+        @ValueSource(strings = {"$t", "$t_whole", "$t_part"})
+        void offersAWayToTruncateThatKeepsTheTableEnforced(String target) { // E17
+            database.execute(sql("CREATE TABLE $t_whole (sku text, amount int) PARTITION BY LIST (amount);"
+                    + " CREATE TABLE $t_part PARTITION OF $t_whole DEFAULT; INSERT INTO $t_whole VALUES ('$m', 1)"));
+            await(guard.enforce(table + "_whole", expression("item:")));
+            String message = assertRejectsWrite(connect(guard), "TRUNCATE " + target);
+
+            // The JDBC driver appends the error's context, and Vert.x its SQLSTATE.
+            database.execute(message.substring(message.indexOf("SELECT"), message.lastIndexOf("')") + 2));
+
+            assertThat(database.number(sql("SELECT count(*) FROM " + target))).isZero();
+            assertRejectsWrite(connect(guard), "INSERT INTO " + target + " VALUES ('$m', 1)");
+        }
+
         @Test
         void keepsAHugeValueOutOfTheMessage() { // E17
             assertThat(assertRejectsWrite(connect(guard), "INSERT INTO $t VALUES (repeat('x', 10000), 0)"))

@@ -119,10 +119,10 @@ class ReleasedFunctionsTest {
 
     /**
      * Returns the code and hint with which an enforced table rejects a write. That function must keep its name, by
-     * which a released lift finds the triggers. It cannot return, so all before its one error only composes the message.
+     * which a released lift finds the triggers. It cannot return, and its errors have one code and differ only in text.
      */
     private static String errorOf(String body) {
-        assertThat(body).doesNotContainIgnoringCase("RETURN").containsOnlyOnce("USINGERRCODE");
-        return body.substring(body.indexOf("USINGERRCODE"));
+        assertThat(body).doesNotContainIgnoringCase("RETURN").doesNotContainPattern("USINGERRCODE=(?!'FG005')");
+        return body.substring(body.lastIndexOf("USINGERRCODE"));
     }
 }
