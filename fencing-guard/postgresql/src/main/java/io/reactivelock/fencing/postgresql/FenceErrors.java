@@ -216,7 +216,8 @@ public final class FenceErrors {
         return new FencingGuardException(
                 Kind.TRANSIENT,
                 what + ": no connection within " + Texts.duration(options.replyTimeout())
-                        + "; enlarge the pool if it is exhausted, or check the server",
+                        + "; enlarge the pool if it is exhausted, or check the server. For a batch of locked calls,"
+                        + " limit the concurrency of flatMap to about the pool's size",
                 null);
     }
 

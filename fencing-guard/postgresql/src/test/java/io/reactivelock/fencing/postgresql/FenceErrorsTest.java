@@ -154,6 +154,8 @@ class FenceErrorsTest {
     void failuresWithoutAStateHaveTheirKinds() { // E9, E10
         assertThat(kind(FenceErrors.noConnection("test", FencingGuardOptions.defaults())))
                 .isEqualTo(Kind.TRANSIENT);
+        assertThat(FenceErrors.noConnection("test", FencingGuardOptions.defaults()))
+                .hasMessageContaining("concurrency");
         assertThat(kind(FenceErrors.closedBeforeCommit("test"))).isEqualTo(Kind.TRANSIENT);
         assertThat(kind(FenceErrors.transactionOpen("test"))).isEqualTo(Kind.PERMANENT);
         assertThat(kind(FenceErrors.unconfirmed("test", "warning"))).isEqualTo(Kind.UNKNOWN);
