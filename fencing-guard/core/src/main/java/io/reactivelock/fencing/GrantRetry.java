@@ -57,12 +57,22 @@ public final class GrantRetry {
 
     /**
      * Marks a rejected advance, to distinguish it from a {@link StaleTokenException} of the work. The lock client's
-     * {@code withLock} then frees the lock for the next attempt, in spite of {@link LockRequest#holdAtLeast}.
+     * {@code withLock} then frees the lock for the next attempt, in spite of {@link LockRequest#holdAtLeast}. An advance
+     * with an unknown outcome becomes a transient error, because the work has not started.
      *
      * @param error the error of the advance
      * @return the error with which the work under the lock must fail
      */
     public Throwable advanceFailed(Throwable error) {
+        if (error instanceof FencingGuardException unconfirmed && unconfirmed.isOutcomeUnknown()) {
+            // Callers search the causes for an unknown outcome, so the original error must not be among them.
+            return new FencingGuardException(
+                    FencingGuardException.Kind.TRANSIENT,
+                    "the work under lock '" + FencingGuardException.excerpt(request.name())
+                            + "' did not start, and is safe to retry; only its advance is unconfirmed ("
+                            + unconfirmed.getMessage() + ")",
+                    unconfirmed.getCause());
+        }
         return error instanceof StaleTokenException stale ? new AdvanceRefused(stale) : error;
     }
 

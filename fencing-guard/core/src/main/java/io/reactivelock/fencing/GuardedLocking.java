@@ -3,6 +3,7 @@ package io.reactivelock.fencing;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.fencing.internal.turns.CancelledWork;
+import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import java.util.Objects;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -25,6 +26,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
                         grant.request(),
                         lease -> advance(grant, lease)
                                 .then(Mono.<T>defer(() -> work.apply(advanced(lease))))
+                                .doOnSuccess(value -> RolledBackWrites.requireNone(lease))
                                 .doOnCancel(() -> CancelledWork.record(lease))
                                 .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
@@ -37,6 +39,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
                         grant.request(),
                         lease -> advance(grant, lease)
                                 .thenMany(Flux.defer(() -> Flux.<T>from(work.apply(advanced(lease)))))
+                                .doOnComplete(() -> RolledBackWrites.requireNone(lease))
                                 .doOnCancel(() -> CancelledWork.record(lease))
                                 .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
@@ -48,7 +51,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
                 ? Mono.empty()
                 : guard.advance(lease.name(), lease.token())
                         // a re-entry cannot get another token
-                        .onErrorMap(lease.isReentry() ? Function.identity() : grant::advanceFailed)
+                        .onErrorMap(e -> !(lease.isReentry() && e instanceof StaleTokenException), grant::advanceFailed)
                         .then(lease.failIfLost());
     }
 

@@ -8,9 +8,11 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
@@ -29,11 +31,15 @@ class FencingGuardTest {
     private static final class SingleFenceGuard implements FencingGuard {
         final AtomicInteger advances = new AtomicInteger();
         volatile long highest;
+        volatile @Nullable RuntimeException failure;
 
         @Override
         public Mono<Void> advance(String resource, FencingToken token) {
             return Mono.defer(() -> {
                 advances.incrementAndGet();
+                if (failure != null) {
+                    return Mono.error(failure);
+                }
                 if (token.value() < highest) {
                     return Mono.error(new StaleTokenException(resource, token.value(), highest, null));
                 }
@@ -61,6 +67,23 @@ class FencingGuardTest {
                                 lease -> Mono.just(guard.highest - lease.token().value()))
                         .block(PATIENCE))
                 .isZero();
+    }
+
+    @Test
+    void reportsAnUnconfirmedAdvanceAsTransientBecauseNoWorkHasRun() { // E9
+        guard.failure = new FencingGuardException(FencingGuardException.Kind.UNKNOWN, "no reply", null);
+        Mono<String> call = guard.withLock(locks, request.reentrant(), lease -> Mono.just("work"));
+
+        for (Mono<String> form : List.of(call, locks.<String>withLock(request, outer -> call))) {
+            StepVerifier.create(form)
+                    .expectErrorSatisfies(error -> {
+                        assertThat(error).hasMessageContainingAll("did not start", "no reply");
+                        assertThat(((FencingGuardException) error).isTransient())
+                                .isTrue();
+                        assertThat(FencingException.hasUnknownOutcome(error)).isFalse();
+                    })
+                    .verify(PATIENCE);
+        }
     }
 
     @Test

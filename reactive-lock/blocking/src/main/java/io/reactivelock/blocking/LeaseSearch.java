@@ -59,7 +59,7 @@ final class LeaseSearch {
             Optional<Lease> lease = attempt.run(this, grant.request());
             try {
                 if (lease.isPresent() && !lease.get().hasAdvanced(guard.fence())) {
-                    advance(guard, lease.get(), request.waitTime());
+                    advance(guard, grant, lease.get());
                     lease.get().noteAdvanced(guard.fence());
                 }
                 return lease;
@@ -74,7 +74,8 @@ final class LeaseSearch {
         }
     }
 
-    private void advance(FencingGuard fence, Lease lease, Duration limit) throws InterruptedException {
+    private void advance(FencingGuard fence, GrantRetry grant, Lease lease) throws InterruptedException {
+        Duration limit = grant.request().waitTime();
         boolean advanced = false;
         try {
             wait.await(fence.advance(lease.name(), lease.token())
@@ -85,6 +86,7 @@ final class LeaseSearch {
                                     && failure.isTransient()
                                     && lease.isValid()
                                     && !wait.isOver()))
+                    .onErrorMap(FencingGuardException.class, grant::advanceFailed)
                     .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
                     // The next try would find this lease still in its way.
                     .onErrorResume(StaleTokenException.class, stale -> {

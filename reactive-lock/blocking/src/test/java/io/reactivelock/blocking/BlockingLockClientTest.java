@@ -13,6 +13,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -29,6 +30,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
@@ -83,12 +85,31 @@ class BlockingLockClientTest {
     @Test
     void aSingleTryRunsAboveTheFenceAndThenKeepsTheLock() { // D4, C10
         long fence = 1L << 60;
-        BlockingLockClient guarded = blocking.guard(new FencingGuard() {
+        BlockingLockClient guarded = guardedBy(token -> token.value() > fence
+                ? Mono.empty()
+                : Mono.error(new StaleTokenException(ORDER.name(), token.value(), fence, null)));
+        LockRequest job = ORDER.holdAtLeast(Duration.ofHours(1));
+
+        assertThat(guarded.tryWithLock(job, lease -> "ran")).contains("ran");
+        assertThat(guarded.tryWithLock(job, lease -> "ran")).isEmpty();
+    }
+
+    @Test
+    void reportsAnUnconfirmedAdvanceAsTransient() { // E9
+        BlockingLockClient guarded = guardedBy(
+                token -> Mono.error(new FencingGuardException(FencingGuardException.Kind.UNKNOWN, "no reply", null)));
+
+        assertThatThrownBy(() -> guarded.acquire(ORDER))
+                .isInstanceOfSatisfying(
+                        FencingGuardException.class,
+                        e -> assertThat(e.isTransient()).isTrue());
+    }
+
+    private BlockingLockClient guardedBy(Function<FencingToken, Mono<Void>> advance) {
+        return blocking.guard(new FencingGuard() {
             @Override
             public Mono<Void> advance(String resource, FencingToken token) {
-                return token.value() > fence
-                        ? Mono.empty()
-                        : Mono.error(new StaleTokenException(resource, token.value(), fence, null));
+                return advance.apply(token);
             }
 
             @Override
@@ -96,10 +117,6 @@ class BlockingLockClientTest {
                 return FencingGuardOptions.defaults();
             }
         });
-        LockRequest job = ORDER.holdAtLeast(Duration.ofHours(1));
-
-        assertThat(guarded.tryWithLock(job, lease -> "ran")).contains("ran");
-        assertThat(guarded.tryWithLock(job, lease -> "ran")).isEmpty();
     }
 
     @Test
