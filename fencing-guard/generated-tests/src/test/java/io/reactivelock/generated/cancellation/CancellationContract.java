@@ -21,68 +21,33 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.parallel.Isolated;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
-import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
-import reactor.test.scheduler.VirtualTimeScheduler;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
- * Cancels a locked transfer at each of its steps: the acquire, each request to the database, and the release. After each
- * cancellation, unrelated transactions occupy the whole pool until all timers have fired. The timers run on virtual time.
+ * Cancels a locked transfer at each of its steps: the acquire, each request to the database, and the release. Does the
+ * same to read-only transactions and to those without a lock. After each cancellation, bystanders write in auto-commit
+ * mode, and then unrelated transactions occupy the whole pool until all timers have fired, on virtual time.
  */
 @Tag("full")
-@Isolated("replaces Reactor's parallel scheduler, loggers and hooks")
-abstract class CancellationContract {
+abstract class CancellationContract extends VirtualTimeFixture {
     private static final Duration ALL_TIMERS = Patience.OPTIONS.replyTimeout().multipliedBy(2);
-    private static final Duration TICK = Duration.ofMillis(10);
 
     /** The acquire, BEGIN, two statements, COMMIT and the release. */
     private static final int FEWEST_STEPS = 6;
 
-    final VirtualTimeScheduler time = VirtualTimeScheduler.create();
-    private final Disposable.Composite resources = Disposables.composite();
-    private final TestLogger log = new TestLogger();
-    private final List<Throwable> dropped = new CopyOnWriteArrayList<>();
+    /** BEGIN, a statement and COMMIT. */
+    private static final int FEWEST_OTHER_STEPS = 3;
+
     private final List<String> confirmed = new CopyOnWriteArrayList<>();
     private final AtomicInteger ids = new AtomicInteger();
     private volatile Runnable onStep = () -> {};
     private volatile Runnable onAcquire = () -> {};
-
-    @BeforeEach
-    void takeOverTimersAndLogs() {
-        Schedulers.Snapshot real = Schedulers.setFactoryWithSnapshot(new Schedulers.Factory() {
-            @Override
-            public Scheduler newParallel(int parallelism, ThreadFactory threads) {
-                return time;
-            }
-        });
-        resources.add(() -> Schedulers.resetFrom(real));
-        Logger others = Loggers.getLogger(CancellationContract.class);
-        Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock.") ? log : others);
-        Hooks.onErrorDropped(dropped::add);
-    }
-
-    @AfterEach
-    void restore() {
-        resources.dispose();
-        Loggers.resetLoggerFactory();
-        Hooks.resetOnErrorDropped();
-    }
 
     /** Runs the contract on a new database. */
     final void verify(Pair pair, BiFunction<Database, LockClient, Bank> application) throws SQLException {
@@ -99,11 +64,18 @@ abstract class CancellationContract {
             assertUnharmed("while waiting for the lock", bank, locks, database);
             for (boolean isPoolBusy : List.of(false, true)) {
                 int step = 1;
-                for (; cancelAt(step, isPoolBusy, bank); step++) {
+                for (; cancelAt(step, lockedTransfer(bank), isPoolBusy, bank); step++) {
                     assertUnharmed("at step " + step + (isPoolBusy ? " on a busy pool" : ""), bank, locks, database);
                 }
                 assertThat(step).isGreaterThan(FEWEST_STEPS);
             }
+            bank.otherTransactions().forEach((name, transaction) -> {
+                int step = 1;
+                for (; cancelAt(step, transaction, false, bank); step++) {
+                    assertUnharmed("of " + name + " at step " + step, bank, locks, database);
+                }
+                assertThat(step).as(name).isGreaterThan(FEWEST_OTHER_STEPS);
+            });
         } finally {
             await("the end of the clients", locks.close().then(otherInstance.close()));
         }
@@ -124,7 +96,7 @@ abstract class CancellationContract {
      * @param isPoolBusy whether an unrelated transaction asks for a connection at that step. The cancellation then
      *     comes when it has one, so the transfer is waiting for the pool if it needs another connection
      */
-    private boolean cancelAt(int step, boolean isPoolBusy, Bank bank) {
+    private boolean cancelAt(int step, Mono<Void> request, boolean isPoolBusy, Bank bank) {
         AtomicInteger steps = new AtomicInteger();
         Sinks.Empty<Void> reached = Sinks.empty();
         Sinks.Empty<Void> disconnect = Sinks.empty();
@@ -137,7 +109,7 @@ abstract class CancellationContract {
                 reached.tryEmitEmpty();
             }
         };
-        await("step " + step, disconnect.asMono().or(lockedTransfer(bank)));
+        await("step " + step, disconnect.asMono().or(request));
         if (steps.getAndSet(step) < step) {
             return false;
         }
@@ -157,6 +129,7 @@ abstract class CancellationContract {
         });
         await("the request" + after, bank.whenIdle());
         await("the lock" + after, locks.withLock(Bank.ACCOUNT, lease -> Mono.empty()));
+        assertAutoCommits(after, bank, database);
 
         CompletableFuture<Void> unrelated = Flux.range(0, bank.poolSize())
                 .flatMap(each -> plainTransfer(bank, pause))
@@ -178,6 +151,19 @@ abstract class CancellationContract {
         assertThat(dropped).as("dropped errors" + after).isEmpty();
     }
 
+    /** Checks at once, because a later transaction could commit a write that has joined an abandoned one. */
+    private void assertAutoCommits(String after, Bank bank, Database database) {
+        List<Integer> transfers =
+                Stream.generate(ids::incrementAndGet).limit(bank.poolSize()).toList();
+        await(
+                "the writes in auto-commit" + after,
+                Flux.fromIterable(transfers).flatMap(bank::autoCommitTransfer).then(),
+                bank.abandonsConnections() ? 40 : 0);
+        assertThat(database.execute("SELECT transfer FROM booking"))
+                .as("the writes in auto-commit" + after)
+                .containsAll(transfers.stream().map(String::valueOf).toList());
+    }
+
     private Mono<Void> lockedTransfer(Bank bank) {
         int id = ids.incrementAndGet();
         return bank.lockedTransfer(id).doOnSuccess(done -> confirmed.add(String.valueOf(id)));
@@ -186,22 +172,6 @@ abstract class CancellationContract {
     private Mono<Void> plainTransfer(Bank bank, Mono<Void> pause) {
         int id = ids.incrementAndGet();
         return bank.plainTransfer(id, pause).doOnSuccess(done -> confirmed.add(String.valueOf(id)));
-    }
-
-    private void await(String what, Mono<?> signal) {
-        await(what, signal, 0);
-    }
-
-    /** Lets virtual time follow real time during a wait. The first ticks skip a second each. */
-    private void await(String what, Mono<?> signal, int secondsToSkip) {
-        CompletableFuture<?> result = signal.toFuture();
-        Flux.interval(TICK, Schedulers.single())
-                .takeUntilOther(Mono.fromFuture(result, true).onErrorComplete())
-                .take(Patience.LIMIT.dividedBy(TICK))
-                .onBackpressureDrop()
-                .toIterable()
-                .forEach(tick -> time.advanceTimeBy(tick < secondsToSkip ? Duration.ofSeconds(1) : TICK));
-        assertThat(result).as(what).isCompleted();
     }
 
     /** Reports each request as a step, before the server gets it. */

@@ -53,8 +53,17 @@ final class R2dbcBank implements Bank {
                 Connection::close);
     }
 
+    @Override
+    public Mono<Void> autoCommitTransfer(int id) {
+        return Mono.usingWhen(pool.create(), connection -> execute(connection, Bank.insertBoth(id)), Connection::close);
+    }
+
     private static Mono<Void> insert(Connection connection, int id) {
-        return Flux.defer(() -> connection.createStatement(Bank.insert(id)).execute())
+        return execute(connection, Bank.insert(id));
+    }
+
+    static Mono<Void> execute(Connection connection, String sql) {
+        return Flux.defer(() -> connection.createStatement(sql).execute())
                 .concatMap(Result::getRowsUpdated)
                 .then();
     }

@@ -50,6 +50,11 @@ final class VertxBank implements Bank {
                 .compose(resumed -> insert(tx, id))));
     }
 
+    @Override
+    public Mono<Void> autoCommitTransfer(int id) {
+        return toMono(() -> pool.query(Bank.insertBoth(id)).execute().mapEmpty());
+    }
+
     private static Future<Void> insert(SqlConnection connection, int id) {
         return connection.query(Bank.insert(id)).execute().mapEmpty();
     }

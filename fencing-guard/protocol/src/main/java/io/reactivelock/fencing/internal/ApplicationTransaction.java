@@ -9,6 +9,7 @@ import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
+import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.KnownTurns;
@@ -84,6 +85,7 @@ public final class ApplicationTransaction<C> {
     private volatile long lastUse = now();
     private volatile State state = State.ACTIVE;
     private volatile @Nullable Throwable rollbackCause;
+    private volatile boolean hasSentCommit;
 
     /** The Context of the guard's steps. It is built once, because each change copies a Context. */
     private volatile @Nullable Context guardContext;
@@ -218,9 +220,14 @@ public final class ApplicationTransaction<C> {
      * unusable, or the work was cancelled.
      */
     public void warnOfOpenWrites() {
-        if (state == State.MAY_HAVE_WRITTEN && !isUnusable() && !chain.isCancelled()) {
+        if (mayHaveWritten() && !isUnusable() && !chain.isCancelled()) {
             warnOfRollbackAtClose(description);
         }
+    }
+
+    /** Returns whether a rollback may undo a write whose caller has seen no error from the guard. */
+    public boolean mayHaveWritten() {
+        return state == State.MAY_HAVE_WRITTEN;
     }
 
     /** Logs that {@code close()} rolls back. Some pools commit at that point, and a program may rely on it. */
@@ -447,7 +454,20 @@ public final class ApplicationTransaction<C> {
         return guardStep(commit.onErrorResume(error -> analyzer().failCommit(error, rollBack(driverRollback))));
     }
 
+    /**
+     * Stops a statement that may still be running, before the connection is discarded. A commit that was sent continues,
+     * and one that waits for the statement fails. (G12, E10)
+     */
+    public Mono<Void> stopStatement() {
+        if (hasSentCommit || (monitored.pendingCalls.isEmpty() && !monitored.hasAbandonedStatement())) {
+            return Mono.empty();
+        }
+        markRollbackOnly(FenceErrors.closedBeforeCommit(description));
+        return monitored.stopStatement();
+    }
+
     private Mono<Void> sendCommit(Mono<Void> driverCall) {
+        hasSentCommit = true;
         sessionState.choseLevel(null);
         Mono<Void> commit =
                 fence.commit(monitored.pendingCalls.during(driverCall)).doOnError(this::markIfUnknown);

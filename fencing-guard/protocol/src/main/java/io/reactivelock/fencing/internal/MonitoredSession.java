@@ -176,7 +176,7 @@ public final class MonitoredSession<C> extends Borrowed {
      * timeout, because each attempt could make the caller wait as long again. (A13)
      */
     boolean shouldRetry() {
-        return isRetryable && isLost && !hasTimedOut && !pendingCalls.isGivenUp() && !isCancelled();
+        return isRetryable && isLost && !hasAbandonedStatement() && !isCancelled();
     }
 
     /** Records that the commit is on its way, so that a dialect can keep interrupts away from it. */
@@ -222,12 +222,20 @@ public final class MonitoredSession<C> extends Borrowed {
                 timeouts);
     }
 
+    /** Returns whether the guard has stopped waiting for a statement that the server may still be running. */
+    boolean hasAbandonedStatement() {
+        return hasTimedOut || pendingCalls.isGivenUp();
+    }
+
+    /** Stops the running statement before the connection is discarded, because it would outlive the socket. (G12) */
+    Mono<Void> stopStatement() {
+        return ConnectionTemplate.startInterrupt(interrupt(true));
+    }
+
     @Override
     protected void release(Context context, Runnable then) {
-        if (hasTimedOut) {
-            // A statement that waits for a lock can outlive its connection, so it is stopped first. (G12)
-            ConnectionTemplate.startInterrupt(interrupt(true))
-                    .subscribe(null, null, () -> session.close(true, context, then));
+        if (hasAbandonedStatement()) {
+            stopStatement().subscribe(null, null, () -> session.close(true, context, then));
         } else {
             session.close(isUnusable(), context, then);
         }

@@ -6,7 +6,9 @@ import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.sql.internal.BackendCall;
 import io.reactivelock.sql.internal.BorrowedConnection;
+import io.reactivelock.sql.internal.ForeignTransactions;
 import io.reactivelock.sql.internal.MySqlAddress;
+import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
@@ -118,12 +120,19 @@ record MySqlCall<T>(String lockName, boolean procedure, Function<Connection, Mon
         return (isAutoCommit(connection) ? rows : toAutoCommit(connection).then(rows)).onErrorStop();
     }
 
+    @Override
+    public Mono<List<T>> on(BorrowedConnection borrowed) {
+        return inAutoCommit(borrowed)
+                .doOnError(
+                        e -> MySqlFailure.of(e) == MySqlFailure.FOREIGN_TRANSACTION,
+                        e -> ForeignTransactions.warnOfRollback());
+    }
+
     /**
      * A plain statement on a connection with {@code autocommit = 0} switches that setting for its own duration. With a
      * separate COMMIT instead, a paused client would keep the row locked.
      */
-    @Override
-    public Mono<List<T>> on(BorrowedConnection borrowed) {
+    private Mono<List<T>> inAutoCommit(BorrowedConnection borrowed) {
         Connection connection = borrowed.connection();
         if (procedure) {
             return MySqlSessions.loadSettings(PooledConnections.unwrap(connection), sql -> texts(connection, sql))

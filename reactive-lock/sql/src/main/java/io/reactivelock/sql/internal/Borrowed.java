@@ -14,6 +14,7 @@ public abstract class Borrowed {
     private final Sinks.Empty<Void> cancellation = Sinks.unsafe().empty();
     private volatile boolean cancelled;
     private volatile boolean unusable;
+    private volatile boolean hasForeignTransaction;
 
     /** Makes {@link #release} close the physical connection, so that the pool replaces it. (G10) */
     public final void markUnusable() {
@@ -39,10 +40,14 @@ public abstract class Borrowed {
     }
 
     /**
-     * Marks the connection as unusable, and returns the error for a transaction that an earlier borrower left open. The
-     * caller must have detected that transaction. (E5)
+     * Warns, marks the connection as unusable, and returns the error for a transaction that an earlier borrower left
+     * open. The caller must have detected that transaction. (E5)
      */
     public final ForeignTransactionException foreignTransaction() {
+        if (!hasForeignTransaction) {
+            hasForeignTransaction = true;
+            ForeignTransactions.warnOfRollback();
+        }
         markUnusable();
         return new ForeignTransactionException();
     }

@@ -9,6 +9,7 @@ import io.smallrye.mutiny.Uni;
 import io.vertx.core.Context;
 import io.vertx.mutiny.sqlclient.Pool;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import java.util.Map;
 import reactor.core.publisher.Mono;
 
 /** An application with the libraries of Quarkus 3. */
@@ -37,6 +38,18 @@ final class MutinyBank implements Bank {
         return onEventLoop(pool.withTransaction(tx -> insert(tx, id)
                 .chain(() -> Uni.createFrom().completionStage(pause.toFuture()))
                 .chain(() -> insert(tx, id))));
+    }
+
+    @Override
+    public Mono<Void> autoCommitTransfer(int id) {
+        return onEventLoop(pool.query(Bank.insertBoth(id)).execute().replaceWithVoid());
+    }
+
+    @Override
+    public Map<String, Mono<Void>> otherTransactions() {
+        Uni<Void> unlocked =
+                pool.withTransaction(tx -> tx.query(UPDATE).execute().replaceWithVoid());
+        return Map.of("a transaction without a lock", onEventLoop(unlocked));
     }
 
     private static Uni<Void> insert(SqlConnection connection, int id) {

@@ -35,7 +35,7 @@ public final class HandleType {
     }
 
     /** Returns a proxy, or the target itself if it has none of the interfaces. */
-    Object proxy(Object target, InvocationHandler handler) {
+    public Object proxy(Object target, InvocationHandler handler) {
         if (interfaces.length == 0) {
             return target;
         }

@@ -111,6 +111,10 @@ public final class PendingCalls {
         };
     }
 
+    public synchronized boolean isEmpty() {
+        return open.isEmpty();
+    }
+
     /** Returns whether a call has ended within the last {@code millis} milliseconds. */
     public synchronized boolean hasCallEndedWithin(long millis) {
         return endedCalls > 0 && now() - lastEndNanos < TimeUnit.MILLISECONDS.toNanos(millis);

@@ -57,7 +57,7 @@ record FencedExecution(
         return before().then(execute)
                 .then(after)
                 .doOnError(StaleTokenException.class, stale -> controller.markSuspect())
-                .doOnTerminate(() -> controller.endExecution(transaction.isUnusable()))
+                .doOnTerminate(() -> controller.endExecution(this))
                 .then(Mono.fromSupplier(() -> !transaction.isUnusable()));
     }
 

@@ -190,6 +190,7 @@ final class FencedR2dbcConnection {
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
+        controller.markDemarcated();
         return submit(() -> OptionalSteps.then(controller.recoverFromDeadlock(), () -> controller.begin(definition)));
     }
 
@@ -198,6 +199,7 @@ final class FencedR2dbcConnection {
      * If it need not wait, or a lease had already ended, the commit check alone decides whether the token is stale.
      */
     Mono<Void> commit() {
+        controller.markDemarcated();
         return unlessClosed(Mono.defer(() -> {
             boolean waitsUnderLease = (!queue.isIdle() || !controller.barrier().isIdle()) && !leases.hasEnded();
             return enqueue(waitsUnderLease ? controller::commitUnlessLeaseLost : controller::commit);
@@ -205,6 +207,7 @@ final class FencedR2dbcConnection {
     }
 
     Mono<Void> rollBack() {
+        controller.markDemarcated();
         Mono<Void> rollback = unlessClosed(Mono.defer(() -> {
             pendingRollbacks.incrementAndGet();
             return enqueue(() -> Mono.defer(controller::rollBack).doOnTerminate(pendingRollbacks::decrementAndGet));
@@ -225,8 +228,8 @@ final class FencedR2dbcConnection {
 
     /**
      * Rolls back an open transaction, and releases the connection. All subscribers share one uncancellable close. If
-     * the rollback fails, or it and the earlier requests exceed the reply timeout, the connection is discarded and no
-     * error is signalled.
+     * the rollback fails, or it and the earlier requests exceed the reply timeout, the running statement is stopped, the
+     * connection is discarded, and no error is signalled.
      */
     Mono<Void> close() {
         return closing;
@@ -245,6 +248,9 @@ final class FencedR2dbcConnection {
     private Mono<Void> closeOnce() {
         isClosed = true;
         leakDetector.stop();
+        if (!isCancelled) {
+            controller.reportLostWrites();
+        }
         // This is the usual case after a commit: nothing is left to wait for, and no later request can start.
         if (queue.runIfIdle(() -> isReleased = true)
                 && !controller.needsRollback()
@@ -267,7 +273,9 @@ final class FencedR2dbcConnection {
         if (queue.isIdle()) { // a commit that outlasts the close ends the transaction itself
             controller.current().end();
         }
-        return Mono.create(sink -> PooledConnections.release(
+        controller.warnIfForeign();
+        Mono<Void> release = Mono.create(sink -> PooledConnections.release(
                 delegate, mustDiscard, leases.timeouts(), Context.of(sink.contextView()), sink::success));
+        return mustDiscard ? controller.stopStatement().then(release) : release;
     }
 }

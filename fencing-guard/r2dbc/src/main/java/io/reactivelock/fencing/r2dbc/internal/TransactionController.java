@@ -9,11 +9,15 @@ import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
+import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.sql.internal.ForeignTransactions;
+import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -87,11 +91,20 @@ final class TransactionController {
     private volatile Begun begun;
     private volatile Health health = Health.GOOD;
 
+    /** Whether the open transaction was already open at the checkout. Manual-commit mode on MySQL does not count. */
+    private volatile boolean isForeign;
+
+    /** Whether the application has begun, committed or rolled back, and so does not rely on auto-commit. */
+    private volatile boolean isDemarcated;
+
     /** Whether the application has declared the open transaction read-only. */
     private volatile boolean isReadOnly;
 
     /** The running statement, if the guard must commit or inspect the transaction after it. */
     private volatile @Nullable FencedExecution execution;
+
+    /** The execution that has made the connection unusable. The server may still be running it. */
+    private volatile @Nullable FencedExecution brokenBy;
 
     TransactionController(Connection delegate, FencedLeases.Chain<Connection> leases) {
         this.delegate = delegate;
@@ -100,6 +113,7 @@ final class TransactionController {
         this.session = (R2dbcSession) current.session();
         this.isMySql = session.pool().isMySql();
         this.begun = isMySql && !isAutoCommit() ? Begun.UNKNOWN : Begun.NO;
+        this.isForeign = !isMySql && !isAutoCommit();
         sessionState.inherit(begun == Begun.UNKNOWN);
     }
 
@@ -207,7 +221,18 @@ final class TransactionController {
             return brokenConnectionError();
         }
         return OptionalSteps.then(
-                queryCommitMode(), () -> postponesSchemaLookup(next) ? Mono.empty() : current.locateSchema());
+                OptionalSteps.then(queryCommitMode(), this::queryAddress),
+                () -> postponesSchemaLookup(next) ? Mono.empty() : current.locateSchema());
+    }
+
+    /** Reads a MySQL session's address once in its life, because {@code KILL} needs it when the session is busy. */
+    private Mono<Void> queryAddress() {
+        return isMySql && MySqlSessions.firstAddress(session.identity()).isEmpty()
+                ? MySqlSessions.loadSettings(
+                                session.identity(),
+                                sql -> monitored(session.send(Sql.of(sql))).map(Reply::texts))
+                        .then()
+                : Mono.empty();
     }
 
     private Mono<Void> brokenConnectionError() {
@@ -241,6 +266,7 @@ final class TransactionController {
                             ? Begun.FROM_AUTO_COMMIT
                             : Begun.NO;
                     if (hasBegun()) {
+                        isForeign = true;
                         current.fence().adoptFromAutoCommit();
                     }
                 })
@@ -273,8 +299,9 @@ final class TransactionController {
         return Mono.empty();
     }
 
-    void endExecution(boolean isUnusable) {
-        if (isUnusable) {
+    void endExecution(FencedExecution ended) {
+        if (ended.transaction().isUnusable()) {
+            brokenBy = ended;
             health = Health.BROKEN;
         }
         execution = null;
@@ -360,6 +387,10 @@ final class TransactionController {
 
     /** Replaces the ended transaction. A broken connection keeps it, so that later statements report its error. */
     private Mono<Void> moveToNextTransaction() {
+        if (current.rollbackCause() != null || current.isUnusable()) {
+            warnIfForeign();
+        }
+        isForeign = false;
         Begun ended = begun;
         begun = Begun.NO;
         isReadOnly = false;
@@ -409,17 +440,52 @@ final class TransactionController {
     }
 
     /**
-     * Waits for running statements, and rolls back an open transaction unless the connection is broken. Uncommitted
+     * Waits for running statements, and rolls back an open transaction, unless the connection is broken. Uncommitted
      * writes cause a warning, except after a cancellation or in a rollback-only transaction.
      */
     Mono<Void> beforeClose(boolean isCancelled) {
+        if (health == Health.BROKEN) {
+            barrier().close().subscribe();
+            return Mono.empty();
+        }
         if (!needsRollback()) {
             return barrier().close();
         }
         if (!isCancelled) {
             current.warnOfOpenWrites();
         }
-        return current.rollBack(driverRollback());
+        return OptionalSteps.then(queryCommitMode(), () -> current.rollBack(driverRollback()));
+    }
+
+    /** Records that the application controls its transactions itself. Any thread may call this. */
+    void markDemarcated() {
+        isDemarcated = true;
+    }
+
+    /** Fails the locked call if the close will roll back a write that the application took for an auto-commit. (E5) */
+    void reportLostWrites() {
+        if (isForeign && !isDemarcated && current.mayHaveWritten()) {
+            leases.tokens().values().forEach(RolledBackWrites::record);
+        }
+    }
+
+    /** Warns if the transaction that the guard rolls back belongs to an earlier borrower. */
+    void warnIfForeign() {
+        if (isForeign) {
+            ForeignTransactions.warnOfRollback();
+        }
+    }
+
+    /** Stops the running statement unless it is a commit, before the connection is discarded. (G12) */
+    Mono<Void> stopStatement() {
+        FencedExecution running = execution;
+        FencedExecution last = running == null ? brokenBy : running;
+        if (last == null) {
+            return current.stopStatement();
+        }
+        return last.statement().has(StatementKind.COMMIT)
+                ? Mono.empty()
+                : last.transaction().stopStatement();
     }
 
     /** Ensures that the connection is discarded at its close, so that the pool does not reuse it. */

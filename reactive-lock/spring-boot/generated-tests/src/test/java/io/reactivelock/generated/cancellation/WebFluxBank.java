@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.web.context.reactive.AnnotationConfigReactiveWebApplicationContext;
@@ -35,6 +37,7 @@ import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.connection.lookup.AbstractRoutingConnectionFactory;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Isolation;
 import org.springframework.transaction.annotation.Propagation;
 import org.springframework.transaction.annotation.Transactional;
 import org.springframework.web.bind.annotation.PathVariable;
@@ -111,6 +114,34 @@ final class WebFluxBank implements Bank {
     public Mono<Void> plainTransfer(int id, Mono<Void> pause) {
         Transfers transfers = application.getBean(Transfers.class);
         return transfers.inNewTransaction(transfers.book(id, pause));
+    }
+
+    @Override
+    public Mono<Void> autoCommitTransfer(int id) {
+        return application.getBean(Transfers.class).execute(Bank.insertBoth(id));
+    }
+
+    @Override
+    public Map<String, Mono<Void>> otherTransactions() {
+        if (!path.equals("/transactional")) {
+            return Map.of(); // they do not depend on the endpoint
+        }
+        Transfers transfers = application.getBean(Transfers.class);
+        ConnectionFactory pool = application.getBean("bookings", ConnectionFactory.class);
+        Mono<Void> query = transfers.execute("SELECT count(*) FROM booking");
+        Function<Connection, Mono<Void>> byHand = tx -> Mono.from(tx.beginTransaction())
+                .then(R2dbcBank.execute(tx, UPDATE))
+                .then(Mono.defer(() -> Mono.from(tx.commitTransaction())));
+        Function<Connection, Mono<Void>> rollBack =
+                tx -> Mono.from(tx.rollbackTransaction()).then(Mono.from(tx.close()));
+        return Map.of(
+                "a transaction without a lock", transfers.inNewTransaction(transfers.execute(UPDATE)),
+                "a read-only transaction", transfers.readOnly(query),
+                "a locked read-only transaction", transfers.lockedReadOnly(query),
+                "a transaction that only closes", Mono.usingWhen(pool.create(), byHand, Connection::close),
+                "a transaction that rolls back", Mono.usingWhen(pool.create(), byHand, rollBack),
+                "a transaction without cleanup",
+                        Mono.from(pool.create()).flatMap(tx -> byHand.apply(tx).then(Mono.from(tx.close()))));
     }
 
     /** An idempotent request continues after a disconnect, and keeps its connection until it ends. */
@@ -190,8 +221,24 @@ final class WebFluxBank implements Bank {
         }
 
         public Mono<Void> book(int id, Mono<Void> pause) {
-            Mono<Void> insert = client.sql(Bank.insert(id)).then();
+            Mono<Void> insert = execute(Bank.insert(id));
             return insert.then(pause).then(insert);
+        }
+
+        public Mono<Void> execute(String sql) {
+            return client.sql(sql).then();
+        }
+
+        /** With an isolation level, the drivers for MySQL need two statements to begin. */
+        @Transactional(readOnly = true, isolation = Isolation.SERIALIZABLE)
+        public Mono<Void> readOnly(Mono<Void> work) {
+            return work;
+        }
+
+        @Locked("account")
+        @Transactional(readOnly = true)
+        public Mono<Void> lockedReadOnly(Mono<Void> work) {
+            return work;
         }
 
         @Locked("account")

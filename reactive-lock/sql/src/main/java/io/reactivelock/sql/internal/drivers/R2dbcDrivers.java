@@ -2,6 +2,7 @@ package io.reactivelock.sql.internal.drivers;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Wrapped;
+import java.lang.reflect.Proxy;
 import java.util.List;
 
 /**
@@ -35,10 +36,28 @@ public final class R2dbcDrivers {
      * PostgreSQL, MariaDB or MySQL. It is therefore true for SQL Server.
      */
     public static boolean hasWrapper(Object connection) {
-        if (connection.getClass().getName().startsWith("io.r2dbc.pool.") && connection instanceof Wrapped<?> pooled) {
+        if (isPoolObject(connection) && connection instanceof Wrapped<?> pooled) {
             return hasWrapper(pooled.unwrap());
         }
         return !isDriverObject(connection);
+    }
+
+    /**
+     * Returns whether this is a PostgreSQL, MariaDB or MySQL connection from r2dbc-pool, or a dynamic proxy of one, as
+     * r2dbc-proxy creates.
+     */
+    public static boolean isPooled(Connection connection) {
+        if (isPoolObject(connection)) {
+            return isDriverObject(PooledConnections.unwrap(connection));
+        }
+        return Proxy.isProxyClass(connection.getClass())
+                && connection instanceof Wrapped<?> proxy
+                && proxy.unwrap() instanceof Connection inner
+                && isPooled(inner);
+    }
+
+    private static boolean isPoolObject(Object object) {
+        return object.getClass().getName().startsWith("io.r2dbc.pool.");
     }
 
     /**
