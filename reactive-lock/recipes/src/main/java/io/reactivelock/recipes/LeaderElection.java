@@ -26,6 +26,9 @@ import reactor.util.retry.Retry;
  * An election of one leader among many instances. The holder of the lock is the leader. Each term is a lease, with a
  * fencing token that no other term has. Thread-safe.
  *
+ * <p>The election does not see a guard's replies. Let a rejected write fail the work, so that the next term gets a new
+ * token and advances its fence. That includes a write whose fence was deleted by cleanup during a long term.
+ *
  * <pre>{@code
  * LeaderElection election = LeaderElection.create(locks, "pod-3");
  *
@@ -96,6 +99,25 @@ public final class LeaderElection {
      */
     public <T> Flux<T> lead(LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         return this.<T>untilWorkEnds(request, work).onErrorMap(WorkFailure.class, WorkFailure::reason);
+    }
+
+    /**
+     * Runs the work as the leader if nobody else leads, without becoming a candidate.
+     *
+     * <p>On subscription, tries the lock once, like {@link LockClient#tryWithLock}, and has the same errors. This
+     * instance steps down when the work ends or the result is cancelled. A lost term is not repeated.
+     *
+     * @param request the election's lock
+     * @param work the work to run as the leader
+     * @param <T> type of the value
+     * @return the work's value, or empty if it has none or another instance leads
+     */
+    public <T> Mono<T> tryLead(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
+        Objects.requireNonNull(work, "work");
+        return locks.<T>tryWithLock(
+                        request.nonReentrant(),
+                        term -> this.<T>withNote(request, term, work).singleOrEmpty())
+                .onErrorMap(WorkFailure.class, WorkFailure::reason);
     }
 
     private <T> Flux<T> untilWorkEnds(

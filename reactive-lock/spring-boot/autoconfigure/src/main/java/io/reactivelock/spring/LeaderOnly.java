@@ -25,7 +25,11 @@ import java.lang.annotation.Target;
  * is stopped and fails with {@link io.reactivelock.LeaseLostException}. Requires {@code reactive-lock-recipes}.
  *
  * <p>At shutdown, the leader starts no new call, and keeps its lock until the running calls end or Spring's shutdown
- * timeout passes. If a guard rejects its token, the leader steps down and campaigns for a higher one.
+ * timeout passes. If a guard rejects its token, as after cleanup has deleted its fence, the leader steps down and
+ * campaigns for a higher one.
+ *
+ * <p>An instance does not campaign if all methods of the election are {@code @Scheduled}, and none is scheduled there.
+ * A direct call then leads for its own duration, unless another instance leads or was called directly first.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

@@ -5,6 +5,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
 import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -14,7 +15,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** This instance's participation in one election. It can be started once. Thread-safe. (I12) */
+/** This instance's participation in one election. Thread-safe. (I12) */
 final class Candidacy {
     private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
 
@@ -22,9 +23,12 @@ final class Candidacy {
     private static final Duration PAUSE_AFTER_REJECTION = Duration.ofSeconds(1);
 
     private final LockRequest defaults;
+    private final LeaderElection election;
     private final LeaderFences fences;
     private final Scheduler clock;
     private final Disposable.Swap campaign = Disposables.swap();
+    private final AtomicBoolean isCampaigning = new AtomicBoolean();
+    private final DirectCalls directCalls;
     private volatile long highestFence;
 
     // Written under this
@@ -34,11 +38,18 @@ final class Candidacy {
     /**
      * @param defaults the election's name, with the application's default settings
      */
-    Candidacy(LockRequest defaults, LeaderFences fences, Scheduler clock) {
+    Candidacy(LockRequest defaults, LeaderElection election, LeaderFences fences, Scheduler clock) {
+        this.election = election;
         this.defaults = defaults;
         this.fences = fences;
         this.clock = clock;
         this.highestFence = defaults.tokenAbove();
+        this.directCalls = new DirectCalls(
+                defaults.name(),
+                election,
+                () -> request(defaults.name() + DirectCalls.LOCK_SUFFIX),
+                this::tryLead,
+                clock);
     }
 
     /** Returns the latest term, which may have ended. */
@@ -55,20 +66,34 @@ final class Candidacy {
         return campaign.isDisposed();
     }
 
-    /** Campaigns until a guard rejects a term's token, and then steps down and campaigns for a higher token. */
-    void start(LeaderElection election) {
-        campaign.update(Flux.defer(() -> election.campaign(request()))
-                .switchMap(this::leadUntilRejected)
+    /** Tries to lead for one call. Returns null if this instance campaigns instead, or has withdrawn. */
+    DirectCalls.@Nullable Attempt leadForCall() {
+        return isCampaigning.get() || isWithdrawn ? null : directCalls.join();
+    }
+
+    /** Leads while the attempt has calls. A rejected token gets one more term, with a higher token. */
+    private Mono<Void> tryLead(DirectCalls.Attempt attempt) {
+        Mono<Long> rejection = Mono.defer(() ->
+                election.tryLead(request(defaults.name()), lease -> leadUntilRejected(lease, attempt.runCalls())));
+        return rejection.flatMap(fence -> rejection).then();
+    }
+
+    /** Starts to campaign, unless it has already. After a rejected token, steps down and campaigns for a higher one. */
+    void campaign() {
+        if (isCampaigning.getAndSet(true)) {
+            return;
+        }
+        campaign.update(Flux.defer(() -> election.campaign(request(defaults.name())))
+                .switchMap(lease -> leadUntilRejected(lease, Mono.never()))
                 .next() // cancels the campaign, which releases the lock
-                .doOnNext(fence -> highestFence = Math.max(highestFence, fence))
                 .then(Mono.delay(PAUSE_AFTER_REJECTION, clock))
                 .repeat()
                 .subscribe(null, this::onClientClosed));
     }
 
     /** Omits the defaults that limit how long a lock is held, because a healthy leader holds it indefinitely. */
-    private LockRequest request() {
-        LockRequest request = LockRequest.of(defaults.name())
+    private LockRequest request(String name) {
+        LockRequest request = LockRequest.of(name)
                 .group(defaults.group())
                 .withoutRenewal()
                 .leaseTime(defaults.leaseTime())
@@ -80,7 +105,7 @@ final class Candidacy {
     }
 
     /** Emits the fence that has rejected the term, once the running calls have ended or one lease time has passed. */
-    private Mono<Long> leadUntilRejected(Lease lease) {
+    private Mono<Long> leadUntilRejected(Lease lease, Mono<Void> work) {
         LeaderTerm next =
                 new LeaderTerm(lease, fences, clock, defaults.maxHold().orElse(null));
         synchronized (this) {
@@ -89,7 +114,8 @@ final class Candidacy {
             }
             term = next;
         }
-        return next.start().delayUntil(fence -> {
+        return next.start(work).delayUntil(fence -> {
+            highestFence = Math.max(highestFence, fence);
             LOG.warn("Election '" + lease.name() + "': the guard rejects token "
                     + lease.token().value() + ", so this instance steps down and campaigns for a token above " + fence);
             return next.drain().timeout(defaults.leaseTime(), Mono.empty(), clock);
@@ -120,5 +146,6 @@ final class Candidacy {
     /** Leaves the election at once, which stops the running calls. */
     void cancel() {
         campaign.dispose();
+        directCalls.cancel();
     }
 }

@@ -3,6 +3,7 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.spring.LeaderOnly;
 import java.util.Objects;
@@ -28,14 +29,19 @@ interface LeaderFences {
         return Mono.empty();
     }
 
-    /** Reads the lock's fences, and emits one that is above the lease's token. Never fails. */
-    default Mono<Long> fenceAbove(Lease lease) {
+    /** Reads the lock's fences, and emits one that rejects the lease's token. Never fails. */
+    default Mono<Long> rejectingFence(Lease lease) {
         return Mono.empty();
     }
 
     /** Returns the fence that has rejected the lease's token, if that caused the failure. */
     default OptionalLong rejection(Lease lease, Throwable failure) {
         return OptionalLong.empty();
+    }
+
+    /** Returns whether a guard has failed permanently, as it does for a write whose fence is missing. */
+    default boolean isPermanentFailure(Throwable failure) {
+        return false;
     }
 
     /** All guards that the application uses, because a method can write to any of its databases. */
@@ -61,21 +67,42 @@ interface LeaderFences {
 
         /** A guard need not support the read. Its rejections are then noticed only when a call fails. */
         @Override
-        public Mono<Long> fenceAbove(Lease lease) {
-            return guards.concatMapDelayError(guard -> guard.highestToken(lease.name()))
-                    .map(FencingToken::value)
-                    .filter(fence -> fence > lease.token().value())
+        public Mono<Long> rejectingFence(Lease lease) {
+            return guards.concatMapDelayError(guard -> rejectingFence(guard, lease))
                     .next()
-                    .doOnError(e -> LOG.debug("Could not read the fence of election '" + lease.name() + "'", e))
+                    .doOnError(e -> LOG.debug("Could not check the fence of election '" + lease.name() + "'", e))
                     .onErrorComplete();
+        }
+
+        /**
+         * Advances again if cleanup has deleted the fence, or a restore has lowered it. The guard then either restores
+         * the fence, or reports the token that the next term must exceed.
+         */
+        private static Mono<Long> rejectingFence(FencingGuard guard, Lease lease) {
+            long token = lease.token().value();
+            return guard.highestToken(lease.name())
+                    .map(FencingToken::value)
+                    .defaultIfEmpty(0L)
+                    .delayUntil(fence -> fence < token ? guard.advance(lease.name(), lease.token()) : Mono.empty())
+                    .filter(fence -> fence > token)
+                    .onErrorResume(StaleTokenException.class, stale -> Mono.just(stale.highest()));
+        }
+
+        @Override
+        public boolean isPermanentFailure(Throwable failure) {
+            return causes(failure, FencingGuardException.class).anyMatch(cause -> !cause.isTransient());
+        }
+
+        private static <T> Stream<T> causes(Throwable failure, Class<T> type) {
+            return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                    .limit(MAX_CAUSES)
+                    .filter(type::isInstance)
+                    .map(type::cast);
         }
 
         @Override
         public OptionalLong rejection(Lease lease, Throwable failure) {
-            return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                    .limit(MAX_CAUSES)
-                    .filter(StaleTokenException.class::isInstance)
-                    .map(StaleTokenException.class::cast)
+            return causes(failure, StaleTokenException.class)
                     .filter(stale -> stale.presented() == lease.token().value())
                     .mapToLong(StaleTokenException::highest)
                     .findFirst();

@@ -48,6 +48,12 @@ public final class LeaderOnlyAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static LeaderHandover reactiveLockLeaderHandover(LeaderTerms terms) {
+        return new LeaderHandover(terms);
+    }
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static DefaultPointcutAdvisor leaderOnlyAdvisor(LeaderTerms terms) {
         MethodInterceptor advice = terms::invoke;
         DefaultPointcutAdvisor advisor =

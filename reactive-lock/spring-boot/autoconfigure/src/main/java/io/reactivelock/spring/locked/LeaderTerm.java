@@ -5,7 +5,6 @@ import io.reactivelock.spring.LeaderOnly;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
@@ -25,6 +24,7 @@ final class LeaderTerm {
     private final Mono<Long> callTimeout;
     private final Mono<Void> fenced;
     private final Sinks.One<Long> rejection = Sinks.one();
+    private final Sinks.Many<Throwable> guardFailures = Sinks.many().multicast().directBestEffort();
     private final RunningCalls calls = new RunningCalls();
 
     /**
@@ -42,8 +42,12 @@ final class LeaderTerm {
                 .then();
     }
 
-    /** Advances the fences, and emits the first fence that rejects this term's token. Ends with the lease. */
-    Mono<Long> start() {
+    /**
+     * Advances the fences, and emits the first fence that rejects this term's token. Ends with the lease or the work.
+     *
+     * @param work subscribed after the advance, unless that was rejected
+     */
+    Mono<Long> start(Mono<Void> work) {
         Mono<Void> advance = fenced.doOnError(
                         e -> fences.rejection(lease, e).isEmpty(),
                         e -> LOG.warn(
@@ -52,11 +56,14 @@ final class LeaderTerm {
                                 e))
                 .onErrorComplete();
         // A read, because another advance would wait for the transactions of running calls.
-        Flux<Long> checks =
-                Mono.delay(CHECK_INTERVAL, clock).then(fences.fenceAbove(lease)).repeat();
-        return advance.thenMany(rejection.asMono().mergeWith(checks))
-                .takeUntilOther(lease.lost())
+        Mono<Long> checks = Mono.firstWithSignal(
+                        Mono.delay(CHECK_INTERVAL, clock),
+                        guardFailures.asFlux().next())
+                .then(fences.rejectingFence(lease))
+                .repeat()
                 .next();
+        return advance.then(Mono.firstWithSignal(rejection.asMono(), checks, work.then(Mono.<Long>empty())))
+                .takeUntilOther(lease.lost());
     }
 
     private void reportIfRejected(Throwable failure) {
@@ -93,6 +100,9 @@ final class LeaderTerm {
 
         void failed(Throwable failure) {
             reportIfRejected(failure);
+            if (fences.isPermanentFailure(failure)) {
+                guardFailures.tryEmitNext(failure); // dropped if a check is already running
+            }
         }
 
         void close() {

@@ -15,6 +15,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
@@ -172,6 +173,22 @@ abstract class ByDefaultContract {
                         held -> guard.advance(held.tokens())
                                 .then(overtake(account))
                                 .then(book())));
+    }
+
+    @Test
+    void leaderRecoversFromADeletedFence() {
+        Mono<Boolean> write = bank.onLeader(this::book)
+                .onErrorComplete(FencingException.class)
+                .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(50)));
+        write.block(PATIENCE);
+
+        assertThat(get(client.sql("DELETE FROM fencing_guard WHERE resource = '" + PlainShop.ELECTION + "'")
+                        .fetch()
+                        .rowsUpdated()))
+                .isOne();
+        write.block(PATIENCE);
+
+        assertThat(stored()).isEqualTo(2);
     }
 
     @Test

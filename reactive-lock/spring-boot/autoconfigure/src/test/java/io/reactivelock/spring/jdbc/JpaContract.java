@@ -2,6 +2,7 @@ package io.reactivelock.spring.jdbc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.Lease;
@@ -120,6 +121,24 @@ abstract class JpaContract {
 
         assertThatThrownBy(() -> sales.sellInAJob(sku, this::overtake)).hasStackTraceContaining("StaleTokenException");
         assertThat(sold(sku)).isOne();
+    }
+
+    @Test
+    void leaderRecoversFromADeletedFence() {
+        awaitASaleByTheLeader();
+
+        assertThat(other.update("DELETE FROM fencing_guard WHERE resource = 'leader'"))
+                .isOne();
+
+        awaitASaleByTheLeader();
+    }
+
+    private void awaitASaleByTheLeader() {
+        String sku = newItem();
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+            sales.sellAsLeader(sku, () -> {});
+            assertThat(sold(sku)).isOne();
+        });
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.recipes.Leader;
@@ -30,17 +31,29 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
 import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -59,6 +72,13 @@ class LeaderOnlyTest {
         private static final long RAISED = 4_000_000_000_000_000L;
 
         private long highest;
+        private boolean isDeleted;
+
+        /** Deletes the fence as cleanup does, which keeps rejecting the deleted tokens. */
+        void delete() {
+            isDeleted = true;
+            highest = RAISED;
+        }
 
         @Override
         public Mono<Void> advance(String resource, FencingToken token) {
@@ -70,11 +90,12 @@ class LeaderOnlyTest {
                 throw new StaleTokenException("billing", token, highest, null);
             }
             highest = token;
+            isDeleted = false;
         }
 
         @Override
         public Mono<FencingToken> highestToken(String resource) {
-            return Mono.fromSupplier(() -> new FencingToken(highest, NOBODY, resource));
+            return Mono.fromSupplier(() -> isDeleted ? null : new FencingToken(highest, NOBODY, resource));
         }
 
         @Override
@@ -108,6 +129,43 @@ class LeaderOnlyTest {
         }
     }
 
+    /** Its schedule never fires during a test. */
+    static class Report {
+        @Scheduled(initialDelay = 1, timeUnit = TimeUnit.DAYS)
+        @LeaderOnly("billing")
+        public Optional<Long> token() {
+            return HeldLock.current().map(lease -> lease.token().value());
+        }
+    }
+
+    static class DisabledReport {
+        @Scheduled(cron = "${report.cron:-}")
+        @LeaderOnly("billing")
+        public Flux<Long> tokenUntilCancelled() {
+            return LockedContexts.token().concatWith(Mono.never());
+        }
+    }
+
+    @EnableScheduling
+    static class Scheduling {}
+
+    @Lazy
+    static class LazyBilling extends Billing {}
+
+    static class Outbox {
+        private final AtomicBoolean flushed = new AtomicBoolean();
+
+        @EventListener(ContextClosedEvent.class)
+        @LeaderOnly("billing")
+        public void flush() {
+            flushed.set(true);
+        }
+
+        public AtomicBoolean flushed() {
+            return flushed;
+        }
+    }
+
     static class Counting {
         @LeaderOnly("billing")
         public int run() {
@@ -131,13 +189,14 @@ class LeaderOnlyTest {
         }
     }
 
-    private AnnotationConfigApplicationContext start(Class<?> bean) {
+    private AnnotationConfigApplicationContext start(Class<?>... beans) {
         AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
         context.registerBean(FaultyLockBackend.class, () -> network);
         context.registerBean(VirtualTimeScheduler.class, () -> time);
         context.registerBean(Fence.class, () -> fence);
         context.registerBean(LockProfiles.class, () -> new LockProfiles(defaults, Map.of()));
-        context.register(Instance.class, bean);
+        context.register(Instance.class);
+        context.register(beans);
         instances.add(context);
         context.refresh();
         time.advanceTimeBy(Duration.ofSeconds(2));
@@ -265,6 +324,128 @@ class LeaderOnlyTest {
 
         assertThat(endless).isCompletedExceptionally();
         assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    @DisplayName("I12: recovers from a deleted fence although no call fails")
+    void recoversFromADeletedFence() {
+        Billing leader = billing(start(Billing.class));
+
+        fence.delete();
+        time.advanceTimeBy(Duration.ofSeconds(12));
+
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    void checksItsFenceAsSoonAsAWriteFails() {
+        Billing leader = billing(start(Billing.class));
+        fence.delete();
+        Exception missing = new FencingGuardException(FencingGuardException.Kind.PERMANENT, "no fence row", null);
+
+        assertThatThrownBy(leader.run(Mono.error(missing))::block).isSameAs(missing);
+        time.advanceTimeBy(Duration.ofSeconds(2));
+
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    void keepsItsTermIfTheGuardRestoresTheFence() {
+        Billing leader = billing(start(Billing.class));
+        long token = leader.token().blockOptional(PATIENCE).orElseThrow();
+
+        fence.isDeleted = true;
+        time.advanceTimeBy(Duration.ofSeconds(12));
+
+        assertThat(leader.token().block(PATIENCE)).isEqualTo(token);
+        assertThat(fence.isDeleted).isFalse();
+    }
+
+    @Test
+    void runsAListenerForTheClosedContext() {
+        AnnotationConfigApplicationContext instance = start(Outbox.class);
+        AtomicBoolean flushed = instance.getBean(Outbox.class).flushed();
+
+        instance.close();
+
+        assertThat(flushed).isTrue();
+    }
+
+    @Test
+    @DisplayName("I12: does not campaign without scheduling, or with a disabled cron expression")
+    void leavesTheElectionToAnInstanceWithASchedule() {
+        Report web = start(Report.class).getBean(Report.class);
+        start(Scheduling.class, DisabledReport.class);
+        Report worker = start(Scheduling.class, Report.class).getBean(Report.class);
+
+        assertThat(web.token()).isEmpty();
+        assertThat(worker.token()).isPresent();
+    }
+
+    @Test
+    void leadsOnlyForTheDurationOfADirectCall() {
+        Report web = start(Report.class).getBean(Report.class);
+        fence.check(Fence.RAISED);
+
+        assertThat(web.token().orElseThrow()).isGreaterThan(Fence.RAISED).isEqualTo(fence.highest);
+        assertThat(web.token()).isPresent();
+        assertThat(start(Scheduling.class, Report.class).getBean(Report.class).token())
+                .isPresent();
+    }
+
+    @Test
+    @DisplayName("I12: keeps direct calls on one instance, as an application with its own scheduler expects")
+    void keepsDirectCallsOnOneInstance() {
+        AnnotationConfigApplicationContext first = start(Report.class);
+        Report second = start(Report.class).getBean(Report.class);
+
+        assertThat(first.getBean(Report.class).token()).isPresent();
+        time.advanceTimeBy(Duration.ofMinutes(5));
+        assertThat(second.token()).isEmpty();
+
+        first.close();
+        assertThat(second.token()).isPresent();
+    }
+
+    @Test
+    void overlappingDirectCallsShareATermUntilTheLastOneEnds() {
+        AnnotationConfigApplicationContext web = start(Report.class, DisabledReport.class);
+        CompletableFuture<Long> token = new CompletableFuture<>();
+        Disposable running =
+                web.getBean(DisabledReport.class).tokenUntilCancelled().subscribe(token::complete);
+        assertThat(token).succeedsWithin(PATIENCE);
+
+        assertThat(web.getBean(Report.class).token()).contains(token.join());
+        Billing worker = billing(start(Billing.class));
+        assertThat(worker.token().block(PATIENCE)).isNull();
+
+        running.dispose();
+        time.advanceTimeBy(Duration.ofSeconds(2));
+        assertThat(worker.token().block(PATIENCE)).isGreaterThan(token.join());
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsOfADirectCallThatTheStoreRefuses(CapturedOutput output) {
+        Report web = start(Report.class).getBean(Report.class);
+        network.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
+
+        assertThat(web.token()).isEmpty();
+        assertThat(output).contains("could not acquire or keep its lock for a direct call");
+
+        network.heal();
+        assertThat(web.token()).isPresent();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void campaignsAndWarnsOnceALazyBeanAddsAMethodWithoutASchedule(CapturedOutput output) {
+        Billing lazy = billing(start(Report.class, LazyBilling.class));
+        Billing other = billing(start(Billing.class));
+
+        assertThat(other.token().block(PATIENCE)).isNull();
+        assertThat(lazy.token().block(PATIENCE)).isPositive();
+        assertThat(output).containsOnlyOnce("Report.token] are not scheduled on this instance, so they run nowhere");
     }
 
     @ParameterizedTest

@@ -1,0 +1,142 @@
+package io.reactivelock.spring.locked;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.LeaderElection;
+import io.reactivelock.spring.LeaderOnly;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Scheduler;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Acquires an election's lock for direct calls on an instance that does not campaign. Overlapping calls share one term,
+ * which ends with the last of them, so that an instance with a schedule can take over. Thread-safe. (I12)
+ *
+ * <p>The application may call the method on every instance, from a scheduler of its own. Such work must stay on one
+ * instance, so the first instance that is called keeps a second lock until shutdown, and the others skip their calls.
+ */
+final class DirectCalls {
+    static final String LOCK_SUFFIX = ":direct-calls";
+
+    private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
+
+    private final String name;
+    private final LeaderElection election;
+    private final Supplier<LockRequest> secondLock;
+    private final Function<Attempt, Mono<Void>> lead;
+    private final Scheduler clock;
+    private final Disposable.Swap secondLockHold = Disposables.swap();
+    private final Sinks.Empty<Void> cancelled = Sinks.empty();
+    private volatile @Nullable Lease secondLease;
+
+    // Guarded by this
+    private @Nullable Attempt latest;
+
+    /**
+     * @param lead tries to lead for the calls of an attempt, and completes when it no longer holds the election's lock
+     */
+    DirectCalls(
+            String name,
+            LeaderElection election,
+            Supplier<LockRequest> secondLock,
+            Function<Attempt, Mono<Void>> lead,
+            Scheduler clock) {
+        this.name = name;
+        this.election = election;
+        this.secondLock = secondLock;
+        this.lead = lead;
+        this.clock = clock;
+    }
+
+    /** Adds a call to the current attempt, or starts the next one. The caller must close the result exactly once. */
+    Attempt join() {
+        Attempt attempt = new Attempt();
+        Mono<Void> previousEnded;
+        synchronized (this) {
+            if (latest != null && latest.calls > 0 && !latest.hasEnded) {
+                latest.calls++;
+                return latest;
+            }
+            previousEnded = latest == null ? Mono.empty() : latest.ended.asMono();
+            latest = attempt;
+        }
+        previousEnded
+                .then(Mono.defer(this::holdSecondLock).flatMap(held -> lead.apply(attempt)))
+                .takeUntilOther(cancelled.asMono())
+                .subscribeOn(clock) // the locks must not belong to the caller's thread or transaction
+                .doFinally(signal -> attempt.end())
+                .subscribe(
+                        null,
+                        e -> LOG.warn(
+                                "Election '" + name + "' could not acquire or keep its lock for a direct call;"
+                                        + " a call that has not started is skipped",
+                                e));
+        return attempt;
+    }
+
+    /** Emits the lease of the second lock, or completes empty if another instance holds it. */
+    private Mono<Lease> holdSecondLock() {
+        Lease held = secondLease;
+        if (held != null && held.isValid()) {
+            return Mono.just(held);
+        }
+        Sinks.One<Lease> result = Sinks.one();
+        secondLockHold.update(election.tryLead(secondLock.get(), lease -> {
+                    secondLease = lease;
+                    result.tryEmitValue(lease);
+                    return Mono.never();
+                })
+                .subscribe(null, result::tryEmitError, result::tryEmitEmpty));
+        return result.asMono();
+    }
+
+    /** Releases both locks, which stops the running calls. */
+    void cancel() {
+        cancelled.tryEmitEmpty();
+        secondLockHold.dispose();
+    }
+
+    /** One attempt to lead, shared by overlapping calls. */
+    final class Attempt implements AutoCloseable {
+        private final Sinks.Empty<Void> decided = Sinks.empty();
+        private final Sinks.Empty<Void> unused = Sinks.empty();
+        private final Sinks.Empty<Void> ended = Sinks.empty();
+        private volatile boolean hasEnded;
+
+        // Guarded by DirectCalls.this
+        private int calls = 1;
+
+        /** Completes when the term has started, or the attempt has ended without one. */
+        Mono<Void> decided() {
+            return decided.asMono();
+        }
+
+        /** Lets the calls start, and completes when the last one has ended. */
+        Mono<Void> runCalls() {
+            return Mono.fromRunnable(decided::tryEmitEmpty).then(unused.asMono());
+        }
+
+        private void end() {
+            hasEnded = true;
+            decided.tryEmitEmpty();
+            ended.tryEmitEmpty();
+        }
+
+        @Override
+        public void close() {
+            synchronized (DirectCalls.this) {
+                if (--calls > 0) {
+                    return;
+                }
+            }
+            unused.tryEmitEmpty();
+        }
+    }
+}
