@@ -7,6 +7,7 @@ import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.RedisException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.protocol.CommandType;
+import io.reactivelock.shared.internal.Futures;
 import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -177,7 +178,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
 
     /** Emits the connection. It is still down if no successor has reached a master in time. */
     Mono<C> get() {
-        return Mono.fromFuture(() -> isDown() ? reconnect().thenCompose(ended -> future()) : future(), true);
+        return Futures.observe(() -> isDown() ? reconnect().thenCompose(ended -> future()) : future());
     }
 
     /** Returns whether a replaceable connection waits for Lettuce to reconnect it. */
@@ -255,7 +256,7 @@ final class LazyConnection<C extends StatefulConnection<String, String>> {
             if (last == null || last == closed || !owned) {
                 return Mono.empty();
             }
-            return Mono.fromFuture(last, true)
+            return Futures.observe(() -> last)
                     // A failed attempt has left nothing to close, and its callers got the error.
                     .onErrorComplete()
                     .flatMap(connection -> Mono.fromFuture(connection.closeAsync()));

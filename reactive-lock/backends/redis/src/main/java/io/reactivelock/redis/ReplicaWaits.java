@@ -4,6 +4,7 @@ import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.RedisConnectionStateListener;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.reactivelock.shared.internal.Futures;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -46,7 +47,7 @@ final class ReplicaWaits implements RedisConnectionStateListener {
 
     /** Emits how many replicas have all writes so far. A cancellation does not cancel the shared WAIT. */
     Mono<Long> acknowledged() {
-        return Mono.fromFuture(this::join, true);
+        return Futures.observe(this::join);
     }
 
     private CompletableFuture<Long> join() {

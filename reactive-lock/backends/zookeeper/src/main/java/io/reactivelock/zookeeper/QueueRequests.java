@@ -3,10 +3,12 @@ package io.reactivelock.zookeeper;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.shared.internal.Futures;
 import io.reactivelock.zookeeper.Requests.Created;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import org.apache.zookeeper.CreateMode;
@@ -76,7 +78,8 @@ final class QueueRequests {
 
     /** Sends a request without waiting for earlier replies. ZooKeeper runs the requests of a session in order. */
     private static <T> Mono<T> sendNow(Mono<T> request) {
-        return Mono.fromFuture(request.toFuture(), true);
+        CompletableFuture<T> reply = request.toFuture();
+        return Futures.observe(() -> reply);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.zookeeper;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.shared.internal.Futures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -247,7 +248,7 @@ final class Requests {
             request.accept(reply);
             return reply;
         };
-        return Mono.fromFuture(sending, true);
+        return Futures.observe(sending);
     }
 
     private static <T> void complete(CompletableFuture<T> reply, int code, String path, Supplier<T> value) {

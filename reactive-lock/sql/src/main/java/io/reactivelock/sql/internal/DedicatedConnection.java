@@ -3,6 +3,7 @@ package io.reactivelock.sql.internal;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ValidationDepth;
+import io.reactivelock.shared.internal.Futures;
 import io.reactivelock.sql.internal.drivers.MySqlDrivers;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.concurrent.CompletableFuture;
@@ -61,7 +62,7 @@ public final class DedicatedConnection {
      * {@link NoConnectionException}.
      */
     public Mono<Connection> get() {
-        Mono<Connection> opened = Mono.fromFuture(this::currentOrOpen, true);
+        Mono<Connection> opened = Futures.observe(this::currentOrOpen);
         Mono<Connection> valid = opened.flatMap(connection -> Mono.from(connection.validate(ValidationDepth.LOCAL))
                 .flatMap(open ->
                         open ? Mono.just(connection) : discard(connection).then(opened)));
@@ -78,7 +79,7 @@ public final class DedicatedConnection {
         Mono<T> answered = timeouts.limit(statement)
                 .doOnError(TimeoutException.class, timeout -> PooledConnections.reset(connection))
                 .onErrorResume(isUnusable, e -> discard(connection).then(interruptIfTimedOut(connection, e)));
-        return Mono.fromFuture(statements.enqueue(answered)::toFuture, true);
+        return Futures.observe(statements.enqueue(answered)::toFuture);
     }
 
     private <T> Mono<T> interruptIfTimedOut(Connection closed, Throwable error) {
@@ -111,7 +112,7 @@ public final class DedicatedConnection {
      * block all renewals.
      */
     private void open(CompletableFuture<Connection> attempt) {
-        timeouts.limit(Mono.fromFuture(attempt, true)).subscribe(null, attempt::completeExceptionally);
+        timeouts.limit(Futures.observe(() -> attempt)).subscribe(null, attempt::completeExceptionally);
         Mono.<Connection>defer(() -> Mono.fromDirect(factory.create()))
                 .subscribe(
                         opened -> {
@@ -143,7 +144,7 @@ public final class DedicatedConnection {
             CompletableFuture<Connection> last = current.getAndSet(CLOSED);
             return last == null || last == CLOSED
                     ? Mono.empty()
-                    : Mono.fromFuture(last, true)
+                    : Futures.observe(() -> last)
                             .onErrorComplete()
                             .flatMap(open -> PooledConnections.retire(open, timeouts));
         });
