@@ -6,6 +6,8 @@ import jakarta.servlet.http.HttpServletResponse;
 import java.io.IOException;
 import java.net.URI;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.Ordered;
 import org.springframework.http.HttpHeaders;
@@ -15,6 +17,7 @@ import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 import org.springframework.web.servlet.function.ServerResponse;
 import org.springframework.web.servlet.mvc.support.DefaultHandlerExceptionResolver;
+import org.springframework.web.util.DisconnectedClientHelper;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -42,18 +45,34 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     }
 
     /**
-     * Inserts this resolver between the application's exception handlers and Spring's default resolver. That resolver
-     * takes any {@code EOFException} or "broken pipe" among the causes for a disconnected HTTP client, and leaves the
-     * status at 200, even if the broken connection led to the lock store or the database.
+     * Lets lock and guard exceptions bypass Spring's default resolver. That resolver takes any {@code EOFException} or
+     * "broken pipe" among the causes for a disconnected HTTP client, and leaves the status at 200, even if the broken
+     * connection led to the lock store or the database.
      */
     @Override
     public void extendHandlerExceptionResolvers(List<HandlerExceptionResolver> resolvers) {
         for (int i = 0; i < resolvers.size(); i++) {
-            if (resolvers.get(i) instanceof DefaultHandlerExceptionResolver) {
-                resolvers.add(i, this);
+            if (resolvers.get(i) instanceof DefaultHandlerExceptionResolver bypassed) {
+                resolvers.add(i, bypass(bypassed, resolvers));
                 return;
             }
         }
+    }
+
+    /** Reads the list on each call, because the application may append its own resolvers later. */
+    private HandlerExceptionResolver bypass(HandlerExceptionResolver bypassed, List<HandlerExceptionResolver> all) {
+        return (request, response, handler, failure) -> {
+            if (!DisconnectedClientHelper.isClientDisconnectedException(failure)
+                    || LockProblem.find(problems, failure) == null) {
+                return null;
+            }
+            return Stream.concat(
+                            all.stream().dropWhile(each -> each != bypassed).skip(1), Stream.of(this))
+                    .map(each -> each.resolveException(request, response, handler, failure))
+                    .filter(Objects::nonNull)
+                    .findFirst()
+                    .orElse(null);
+        };
     }
 
     @Override

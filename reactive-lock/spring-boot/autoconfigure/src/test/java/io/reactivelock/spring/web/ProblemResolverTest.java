@@ -9,6 +9,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import java.io.EOFException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
@@ -21,7 +22,10 @@ import org.springframework.test.web.servlet.setup.MockMvcBuilders;
 import org.springframework.web.bind.annotation.ExceptionHandler;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.servlet.HandlerExceptionResolver;
+import org.springframework.web.servlet.ModelAndView;
 import org.springframework.web.servlet.config.annotation.EnableWebMvc;
+import org.springframework.web.servlet.config.annotation.WebMvcConfigurer;
 
 class ProblemResolverTest {
     private final WebApplicationContextRunner application = new WebApplicationContextRunner()
@@ -92,6 +96,26 @@ class ProblemResolverTest {
             assertThat(response.getStatus()).isEqualTo(503);
             assertThat(response.getContentAsString()).contains("urn:reactive-lock:locks-unavailable");
         });
+    }
+
+    @Test
+    void leavesTheExceptionToAResolverThatTheApplicationAppends() {
+        application.withBean(AppendingConfigurer.class).run(context -> {
+            MockMvc mvc = MockMvcBuilders.webAppContextSetup(context).build();
+
+            assertThat(send(mvc, "/busy").getStatus()).isEqualTo(423);
+            assertThat(send(mvc, "/restart").getStatus()).isEqualTo(423);
+        });
+    }
+
+    static class AppendingConfigurer implements WebMvcConfigurer {
+        @Override
+        public void extendHandlerExceptionResolvers(List<HandlerExceptionResolver> resolvers) {
+            resolvers.add((request, response, handler, failure) -> {
+                response.setStatus(423);
+                return new ModelAndView();
+            });
+        }
     }
 
     private static MockHttpServletResponse send(MockMvc mvc, String path) throws Exception {
