@@ -19,11 +19,12 @@
   </properties>
 
   <dependencies>
-    <!-- The version of r2dbc-postgresql. Users get it from here too, because they may exclude that driver. -->
+    <!-- Users get it from their driver, because its classes clash with the SCRAM 2 of Spring Boot 3.5. -->
     <dependency>
       <groupId>com.ongres.scram</groupId>
       <artifactId>scram-client</artifactId>
       <version>3.2</version>
+      <scope>provided</scope>
     </dependency>
   </dependencies>
 </project>

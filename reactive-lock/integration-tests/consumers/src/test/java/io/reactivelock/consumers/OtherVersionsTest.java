@@ -10,12 +10,15 @@ import org.apache.maven.shared.invoker.MavenInvocationException;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests applications on older framework versions than this build uses. */
 @Tag("nightly")
 class OtherVersionsTest {
     private static final String OLD_BOOT = "boot-3.4";
     private static final String JDBC_WITH_REDIS = "boot-3.5-jdbc-with-redis";
+    private static final String WITHOUT_STARTER = "boot-3.5-without-starter";
     private static final String OLD_VERTX = "vertx-4";
     private static final String VERSION = System.getProperty("consumers.version");
     private static final String APPLICATION = """
@@ -43,13 +46,20 @@ class OtherVersionsTest {
                 "org.postgresql:postgresql",
                 "io.reactivelock:reactive-lock-spring-boot-starter:" + VERSION,
                 "io.reactivelock:fencing-guard-jdbc:" + VERSION);
+        BootProject.write(
+                WITHOUT_STARTER,
+                BootProject.BOOT_3,
+                "",
+                "io.reactivelock:fencing-guard:" + VERSION,
+                "io.reactivelock:reactive-lock-postgresql:" + VERSION,
+                "org.postgresql:r2dbc-postgresql");
         String vertx = BootProject.dependencies(
                 "io.vertx:vertx-core:4.5.27",
                 "io.vertx:vertx-pg-client:4.5.27",
                 "io.vertx:vertx-sql-client:4.5.27",
                 "io.reactivelock:vertx-adapter-pg-guard:" + VERSION);
         UserProjects.write(OLD_VERTX, "<dependencies>" + vertx + "</dependencies>");
-        UserProjects.resolve("versions", List.of(OLD_BOOT, JDBC_WITH_REDIS, OLD_VERTX));
+        UserProjects.resolve("versions", List.of(OLD_BOOT, JDBC_WITH_REDIS, WITHOUT_STARTER, OLD_VERTX));
     }
 
     @Test
@@ -78,8 +88,9 @@ class OtherVersionsTest {
     }
 
     /** With two versions, the order of the class path decides whether a password login works. */
-    @Test
-    void theStarterAddsNoSecondScramClientToBoot3() throws Exception {
+    @ParameterizedTest
+    @ValueSource(strings = {JDBC_WITH_REDIS, WITHOUT_STARTER})
+    void addsNoSecondScramClientToBoot3(String project) throws Exception {
         String program = """
                 class Scram {
                     public static void main(String[] arguments) {
@@ -89,7 +100,7 @@ class OtherVersionsTest {
                 }
                 """;
 
-        assertThat(Program.of(JDBC_WITH_REDIS).source("Scram.java", program).run("Scram"))
+        assertThat(Program.of(project).source("Scram.java", program).run("Scram"))
                 .contains("copies: 1");
     }
 
