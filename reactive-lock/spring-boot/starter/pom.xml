@@ -36,7 +36,7 @@
       <artifactId>fencing-guard</artifactId>
       <version>${project.version}</version>
       <exclusions>
-        <!-- It brings SCRAM 3, whose classes clash with the SCRAM 2 that the R2DBC driver of Spring Boot 3.5 needs. -->
+        <!-- On the module path it requires SCRAM 3, but the R2DBC driver of Spring Boot 3.5 brings SCRAM 2. -->
         <exclusion>
           <groupId>io.reactivelock</groupId>
           <artifactId>reactive-lock-requires-scram</artifactId>
@@ -46,6 +46,11 @@
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-idempotency</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-recipes</artifactId>
       <version>${project.version}</version>
     </dependency>
     <dependency>

@@ -5,6 +5,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.FencingPolicy;
 import io.reactivelock.spring.internal.databases.Guards;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -77,6 +78,9 @@ public final class FencingGuardAutoConfiguration {
             FencingGuardProperties properties,
             ReactiveLockProperties all) {
         return new FencingGuardSchemaInitializer(
-                new Guards(pool, beans.getBeanClassLoader()), properties, all.initializeSchema());
+                new Guards(pool, beans.getBeanClassLoader()),
+                properties,
+                all.initializeSchema(),
+                FencingPolicy.toleratesMissingGuard(beans));
     }
 }

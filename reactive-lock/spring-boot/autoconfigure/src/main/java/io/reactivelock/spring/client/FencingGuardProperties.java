@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
 import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
 
 /**
  * Properties of the fencing guard. {@code FencingGuardOptions} validates their ranges.
@@ -47,6 +48,17 @@ record FencingGuardProperties(
             options = withReplyTimeout(withLockTimeout(options));
         }
         return withGrants(withSilenceLimit(withIdleTimeout(options)));
+    }
+
+    /** Warns that the configured tables stay unenforced on a test database. */
+    void warnOfUnenforcedTables() {
+        if (!enforce.isEmpty()) {
+            Loggers.getLogger(FencingGuardProperties.class)
+                    .warn(
+                            "The tables {} are not enforced, because the locks are in memory and the database has no guard."
+                                    + " To test fencing, use your real database engine",
+                            enforce.keySet());
+        }
     }
 
     /** Blames a table's property for a failure of its enforcement. */

@@ -17,10 +17,13 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
     private final Guards guards;
     private final FencingGuardProperties properties;
     private final boolean create;
+    private final boolean toleratesMissingGuard;
 
-    FencingGuardSchemaInitializer(Guards guards, FencingGuardProperties properties, InitializeSchema all) {
+    FencingGuardSchemaInitializer(
+            Guards guards, FencingGuardProperties properties, InitializeSchema all, boolean toleratesMissingGuard) {
         this.guards = guards;
         this.properties = properties;
+        this.toleratesMissingGuard = toleratesMissingGuard;
         // The general setting is ignored if the database has no guard.
         this.create = properties.initializeSchema() == null
                 ? all == InitializeSchema.ALWAYS && guards.areAvailable()
@@ -30,6 +33,10 @@ final class FencingGuardSchemaInitializer implements InitializingBean {
     @Override
     public void afterPropertiesSet() {
         if (!create && properties.enforce().isEmpty()) {
+            return;
+        }
+        if (toleratesMissingGuard && !guards.supportDatabase()) {
+            properties.warnOfUnenforcedTables();
             return;
         }
         // No observers: they count only the application's own work.

@@ -39,8 +39,8 @@ public final class StrippingBindHandler extends AbstractBindHandler {
     public @Nullable Object onSuccess(
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
         String typed = typedValue(name, context);
-        if (result instanceof Duration && typed.matches("[1-9]\\d*")) {
-            LOG.warn("{}={} has no unit, so it means milliseconds. Add a unit, such as ms, s or m", name, typed);
+        if (result instanceof Duration) {
+            PropertyRule.missingUnit(name.toString(), typed).ifPresent(LOG::warn);
         }
         Object value = result;
         if (isPadded(typed) && name.toString().equals("reactive-lock.idempotency.consumer")) {

@@ -22,7 +22,8 @@ import org.springframework.util.ClassUtils;
  * database. A method that passes is watched, because its writes can still take a way that no definition shows.
  *
  * <p>A method whose lease no pool can see causes only a warning, even with {@code fenced = TRUE}, because it may pass
- * that lease to a guard itself. A method with the guard of another store is ignored.
+ * that lease to a guard itself. {@link RequiredFencing} can turn that warning into a failure. A method with the guard of
+ * another store is ignored.
  */
 final class FenceCoverage {
     private final ConfigurableListableBeanFactory beans;
@@ -46,11 +47,15 @@ final class FenceCoverage {
 
     private MethodFence judged(Method method, Class<?> targetClass, BiConsumer<Verdict, MethodFence> how) {
         MethodFence fence = new MethodFence();
-        if (beans.containsBean(FencedPools.NAME)) {
-            Runnable judge = () -> how.accept(new Verdict(beans, method, ClassUtils.getUserClass(targetClass)), fence);
-            if (!postpone(judge)) {
-                judge.run();
+        Class<?> userClass = ClassUtils.getUserClass(targetClass);
+        Runnable judge = () -> {
+            if (beans.containsBean(FencedPools.NAME)) {
+                how.accept(new Verdict(beans, method, userClass), fence);
             }
+            new RequiredFencing(beans, method, userClass).requireGuard();
+        };
+        if (!postpone(judge)) {
+            judge.run();
         }
         return fence;
     }
@@ -120,6 +125,7 @@ final class FenceCoverage {
             for (Demand demand : fenced) {
                 String reason = obstacle(demand).orElse(null);
                 if (reason != null) {
+                    new RequiredFencing(beans, method, targetClass).rejectUnfenced(reason);
                     pools.methods()
                             .report(
                                     name,

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.locked;
 
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.FencingPolicy;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
@@ -9,13 +10,14 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
  * Finds the locked methods that a proxy of interfaces does not have. Only the bean itself can call them, and such a
- * call takes no lock. A caller that holds the lock already is correct, so only {@code fenced = TRUE} stops the start.
+ * call takes no lock. A caller that holds the lock already is correct, so startup fails only if fencing is required.
  */
 final class InterfaceProxies {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
@@ -25,6 +27,11 @@ final class InterfaceProxies {
             "Declare it in an interface or set spring.aop.proxy-target-class=true, and call it" + " from another bean.";
 
     private final Set<Method> warned = ConcurrentHashMap.newKeySet();
+    private final BeanFactory beans;
+
+    InterfaceProxies(BeanFactory beans) {
+        this.beans = beans;
+    }
 
     void check(Class<?> userClass, Class<?> proxyClass) {
         Set<Method> locked = LockedAnnotations.methods(userClass);
@@ -44,7 +51,8 @@ final class InterfaceProxies {
                 .filter(annotation -> annotation.getSource() instanceof Method)
                 .toList();
         for (MergedAnnotation<Locked> annotation : annotations) {
-            if (annotation.getEnum("fenced", Locked.Fencing.class) == Locked.Fencing.TRUE) {
+            Locked.Fencing fenced = annotation.getEnum("fenced", Locked.Fencing.class);
+            if (fenced == Locked.Fencing.TRUE || (fenced == Locked.Fencing.AUTO && FencingPolicy.isRequired(beans))) {
                 throw InvalidLockedException.of(annotation, method, RULE, ACTION);
             }
         }

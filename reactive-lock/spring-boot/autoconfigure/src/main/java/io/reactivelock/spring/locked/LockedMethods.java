@@ -176,7 +176,7 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
     private <S> MethodLock<S> lock(MergedAnnotation<Locked> annotation, Method method, Function<LockClient, S> scope) {
         LockNameTemplate name = name(annotation, method);
         try {
-            Terms terms = new Terms(annotation);
+            Terms terms = new Terms(annotation, method);
             LockClient locks = locks();
             LockRequest request = terms.request(beans.getBeanProvider(LockProfiles.class)
                     .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of())));
@@ -274,8 +274,10 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
         private static final String ANY = "any";
 
         private final MergedAnnotation<Locked> annotation;
+        private final Method method;
 
-        Terms(MergedAnnotation<Locked> annotation) {
+        Terms(MergedAnnotation<Locked> annotation, Method method) {
+            this.method = method;
             this.annotation = annotation;
         }
 
@@ -326,6 +328,8 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
             if (text.isEmpty()) {
                 return Optional.empty();
             }
+            PropertyRule.missingUnit(InvalidLockedException.where(annotation, method) + attribute, text)
+                    .ifPresent(LockedMethods.this::warnOnce);
             try {
                 return Optional.of(DurationStyle.detectAndParse(text));
             } catch (IllegalArgumentException e) {

@@ -42,10 +42,11 @@ import org.springframework.util.ClassUtils;
 final class ProxyChecker implements BeanPostProcessor, SmartInitializingSingleton {
     private final ConfigurableListableBeanFactory beans;
     private final Map<Class<?>, Set<AdvisedMethod>> known = new ConcurrentHashMap<>();
-    private final InterfaceProxies interfaces = new InterfaceProxies();
+    private final InterfaceProxies interfaces;
 
     ProxyChecker(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
+        this.interfaces = new InterfaceProxies(beans);
     }
 
     /** Runs after the proxies are created. */

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.spring.LockProfiles;
+import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.StrippingBindHandler;
+import io.reactivelock.spring.locked.LockedAutoConfiguration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,8 +17,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -116,5 +120,38 @@ class PropertyWarningsTest {
                     .isEqualTo("7s ");
         }
         assertThat(log).doesNotContain("unknown property");
+    }
+
+    static class WithoutUnit {
+        @Locked(name = "item", leaseTime = "30", waitTime = "5s")
+        public void sell() {}
+    }
+
+    @Test
+    void warnsAboutAnAnnotationsDurationWithoutAUnit(CapturedOutput log) {
+        inMemory(LockedAutoConfiguration.class)
+                .withBean(WithoutUnit.class)
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(log)
+                .containsOnlyOnce("WithoutUnit.sell: leaseTime=30 has no unit")
+                .doesNotContain("waitTime");
+    }
+
+    @Test
+    void onlyWarnsAboutEnforcedTablesOnAnUnsupportedR2dbcDatabase(CapturedOutput log) {
+        inMemory(FencingGuardAutoConfiguration.class)
+                .withBean(OtherDatabase.class)
+                .withPropertyValues("reactive-lock.fencing.enforce.item='item:' || sku")
+                .run(context -> assertThat(context).hasNotFailed());
+
+        assertThat(log).contains("The tables [item] are not enforced");
+    }
+
+    private static ApplicationContextRunner inMemory(Class<?> configuration) {
+        return new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(
+                        ChosenStoreAutoConfiguration.class, ReactiveLockAutoConfiguration.class, configuration))
+                .withPropertyValues("reactive-lock.store=memory");
     }
 }

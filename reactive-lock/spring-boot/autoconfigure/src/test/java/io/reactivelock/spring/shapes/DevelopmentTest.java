@@ -160,4 +160,20 @@ class DevelopmentTest {
             assertThat(output).contains("Methods with fenced = TRUE run without fencing");
         }
     }
+
+    @Test
+    void productionSettingsOnlyWarnOnH2WithTheMemoryStore(CapturedOutput output) {
+        try (JdbcShop shop = new JdbcShop()) {
+            shop.start(
+                    h2(),
+                    "reactive-lock.store=memory",
+                    "reactive-lock.fencing.required=true",
+                    "reactive-lock.fencing.initialize-schema=always",
+                    "reactive-lock.fencing.enforce.item='item:' || sku");
+
+            shop.sales().transactional("a", () -> shop.sql().execute("SELECT 1"));
+
+            assertThat(output).contains("The tables [item] are not enforced");
+        }
+    }
 }

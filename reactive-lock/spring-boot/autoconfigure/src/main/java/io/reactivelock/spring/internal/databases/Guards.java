@@ -19,6 +19,11 @@ public record Guards(ConnectionFactory pool, @Nullable ClassLoader loader) {
         pool = OwnFactories.forGuard(pool);
     }
 
+    /** Returns whether a guard exists for this database, even if it is not on the class path. */
+    public boolean supportDatabase() {
+        return SqlDatabase.POSTGRESQL.isBehind(pool) || SqlDatabase.MYSQL.isBehind(pool);
+    }
+
     public boolean areAvailable() {
         return SqlDatabase.POSTGRESQL.isBehind(pool)
                 || (SqlDatabase.MYSQL.isBehind(pool) && ClassUtils.isPresent(MYSQL_GUARD, loader));
