@@ -16,6 +16,16 @@ import org.openjdk.jmh.runner.options.CommandLineOptions;
 @Tag("nightly")
 class PlainJmhTest {
     @Test
+    void runsTheWorkloadsOfTheReadme() throws Exception {
+        String options = "LockedTransaction -p form=REACTOR,SPRING -wi 0 -i 1 -r 1ms -foe true";
+
+        assertThat(new Runner(new CommandLineOptions(options.split(" "))).run())
+                .hasSize(4)
+                .allSatisfy(result ->
+                        assertThat(result.getPrimaryResult().getScore()).isPositive());
+    }
+
+    @Test
     void usesAGivenServerAndLeavesItsDataAlone() throws Exception {
         try (PostgresServer server = PostgresServer.start();
                 Connection connection = DriverManager.getConnection(

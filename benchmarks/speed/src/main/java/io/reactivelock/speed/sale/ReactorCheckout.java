@@ -7,14 +7,20 @@ import io.reactivelock.LockClient;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.MeasuredLock.HeldLock;
+import io.reactivelock.speed.subject.Redisson;
 import io.reactivelock.speed.subject.Subject;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.redisson.RedissonFencedLock;
+import org.redisson.api.RedissonClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -26,12 +32,36 @@ import reactor.core.publisher.Mono;
  * @param closeLocks closes the lock client
  */
 record ReactorCheckout(ConnectionPool pool, Function<Order, Mono<?>> sale, Runnable closeLocks) implements Checkout {
+    private static final String UPSERT_FENCE = "INSERT INTO own_fence AS fence VALUES ($1, $2)"
+            + " ON CONFLICT (id) DO UPDATE SET token = $2 WHERE fence.token <= $2";
+
     static Checkout redisson(Servers servers) {
         ConnectionPool pool = servers.r2dbcPool();
         ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
         MeasuredLock locks = Subject.REDISSON.open(servers.redis(), Subject.LEASE_TIME);
         return new ReactorCheckout(
                 pool, order -> locked(locks, order, transaction(pool, sql, order.item())), locks::close);
+    }
+
+    /** Uses Redisson's fenced lock, and checks its token with a hand-written upsert. It needs PostgreSQL. */
+    static Checkout redissonFenced(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
+        RedissonClient redisson = Redisson.client(servers.redis(), Subject.LEASE_TIME);
+        AtomicLong threads = new AtomicLong();
+        Function<Order, Mono<?>> sale = order -> {
+            // Only the class takes a thread id, without which two chains on one thread would both own the lock.
+            RedissonFencedLock lock = (RedissonFencedLock) redisson.getFencedLock(order.lockName());
+            long thread = threads.incrementAndGet();
+            return Mono.usingWhen(
+                    Mono.fromCompletionStage(() -> lock.tryLockAndGetTokenAsync(
+                                    Subject.WAIT_TIME.toMillis(), Redisson.RENEWED, TimeUnit.MILLISECONDS, thread))
+                            .single(),
+                    token -> transaction(
+                            pool, tx -> upsertFence(tx, order, token).then(sell(tx, sql, order.item()))),
+                    token -> Mono.fromCompletionStage(() -> lock.unlockAsync(thread)));
+        };
+        return new ReactorCheckout(pool, sale, redisson::shutdown);
     }
 
     static Checkout unfenced(Servers servers) {
@@ -84,12 +114,25 @@ record ReactorCheckout(ConnectionPool pool, Function<Order, Mono<?>> sale, Runna
     }
 
     private static Mono<Long> transaction(ConnectionPool pool, ItemTable.Sql sql, int item) {
+        return transaction(pool, tx -> sell(tx, sql, item));
+    }
+
+    private static Mono<Long> transaction(ConnectionPool pool, Function<Connection, Mono<Long>> work) {
         return Mono.usingWhen(
                 pool.create(),
-                tx -> Mono.from(tx.beginTransaction())
-                        .then(sell(tx, sql, item))
-                        .delayUntil(rows -> tx.commitTransaction()),
+                tx -> Mono.from(tx.beginTransaction()).then(work.apply(tx)).delayUntil(rows -> tx.commitTransaction()),
                 Connection::close);
+    }
+
+    private static Mono<Void> upsertFence(Connection tx, Order order, long token) {
+        return Flux.defer(() -> tx.createStatement(UPSERT_FENCE)
+                        .bind(0, order.lockId())
+                        .bind(1, token)
+                        .execute())
+                .concatMap(Result::getRowsUpdated)
+                .filter(rows -> rows == 1)
+                .switchIfEmpty(Mono.error(() -> new BenchmarkException("The token " + token + " is stale.")))
+                .then();
     }
 
     private static Mono<Long> sell(Connection tx, ItemTable.Sql sql, int item) {

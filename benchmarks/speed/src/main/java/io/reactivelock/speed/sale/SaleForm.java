@@ -7,6 +7,7 @@ import java.util.stream.Stream;
 /** The subjects of a sale. The form with Redisson is the baseline of the other forms on its stack. */
 public enum SaleForm {
     REACTOR_REDISSON(Stack.REACTOR, "Reactor, Redisson", ReactorCheckout::redisson),
+    REACTOR_REDISSON_FENCED(Stack.REACTOR, "Reactor, Redisson and a fence by hand", ReactorCheckout::redissonFenced),
     REACTOR(Stack.REACTOR, "Reactor, lockAndWrite", ReactorCheckout::lockAndWrite),
     TWO_CALLS(Stack.REACTOR, "Reactor, withLock and write", ReactorCheckout::twoCalls),
     UNFENCED(Stack.REACTOR, "Reactor, no guard", ReactorCheckout::unfenced),

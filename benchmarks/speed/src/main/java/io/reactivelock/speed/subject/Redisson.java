@@ -15,7 +15,8 @@ import reactor.core.publisher.Mono;
  * does.
  */
 public final class Redisson implements MeasuredLock {
-    private static final long RENEWED = -1;
+    /** The lease time with which the watchdog renews a lock. */
+    public static final long RENEWED = -1;
 
     @FunctionalInterface
     private interface Kind {

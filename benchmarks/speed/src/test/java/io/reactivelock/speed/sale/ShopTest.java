@@ -27,7 +27,12 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 @Tag("nightly")
 class ShopTest {
     private static final Set<SaleForm> UNGUARDED = Set.of(
-            SaleForm.UNFENCED, SaleForm.NO_LOCK, SaleForm.OWN_FENCE, SaleForm.SPRING_INTEGRATION, SaleForm.SHEDLOCK);
+            SaleForm.UNFENCED,
+            SaleForm.NO_LOCK,
+            SaleForm.OWN_FENCE,
+            SaleForm.REACTOR_REDISSON_FENCED,
+            SaleForm.SPRING_INTEGRATION,
+            SaleForm.SHEDLOCK);
 
     private static SaleDatabase postgres;
     private static RedisServer redis;
@@ -67,7 +72,9 @@ class ShopTest {
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "ENFORCED")
     void createsAFenceForEachNewName(SaleForm form) {
         String countFences = "SELECT (SELECT count(*) FROM fencing_guard) + (SELECT count(*) FROM own_fence)";
-        boolean fenced = form == SaleForm.OWN_FENCE || (form != form.baseline() && !UNGUARDED.contains(form));
+        boolean fenced = form == SaleForm.OWN_FENCE
+                || form == SaleForm.REACTOR_REDISSON_FENCED
+                || (form != form.baseline() && !UNGUARDED.contains(form));
         try (Shop shop = new Shop(form, servers)) {
             shop.sell(Load.LONE, 1);
             long before = servers.jdbc().queryForObject(countFences, Long.class);
@@ -88,6 +95,16 @@ class ShopTest {
 
             assertThatThrownBy(() -> sale.sell(Order.of(items.ids().get(0)), OptionalLong.of(1)))
                     .hasMessageContaining("the token 1 is stale");
+        }
+    }
+
+    @Test
+    void upsertRejectsAStaleToken() {
+        Items items = new Items(servers, ItemTable.PLAIN);
+        servers.jdbc().update("INSERT INTO own_fence VALUES (?, 2)", items.ids().get(0));
+
+        try (Shop shop = new Shop(SaleForm.REACTOR_REDISSON_FENCED, servers, items)) {
+            assertThatThrownBy(() -> shop.sell(Load.LONE, 1)).hasMessage("The token 1 is stale.");
         }
     }
 
