@@ -5,34 +5,52 @@ import io.reactivelock.fencing.internal.session.Reply;
 import reactor.core.publisher.Mono;
 
 /**
- * Cleans up after a procedure that timed out while it advanced a fence. The procedure's error handler normally does
- * that, but MariaDB runs no handler if an UPDATE times out on an index entry. The procedure's transaction then still
- * locks the fence, and the session has lost its own lock timeout. A guard transaction does not need this class, because
- * it rolls back and restores its session after any error.
+ * Recovers from a lock timeout or a deadlock of a procedure that advances a fence. The procedure's error handler
+ * normally does that, but MariaDB runs no handler if an UPDATE fails on an index entry. The procedure's transaction can
+ * then still lock the fence. {@link MySqlFenceSql#RESTORING} takes care of the session's lock timeout.
  */
 final class MySqlAdvanceCleanup {
     /** Returns 1 on MariaDB if a transaction is open. MySQL skips the comment, and returns an empty string. */
     private static final String IS_OPEN = "SELECT CONCAT(/*M! @@session.in_transaction, */ SPACE(0))";
 
+    /** How often a deadlock victim is sent again. A retry can meet the next batch of the same maintenance call. */
+    private static final int DEADLOCK_RETRIES = 5;
+
     private MySqlAdvanceCleanup() {}
 
     /**
-     * Sends an advance. If a lock timeout leaves a transaction open, it rolls back and evicts the connection. That
-     * transaction is the procedure's own, because an advance refuses to run inside another.
+     * Sends an advance, and retries it after a deadlock, as with {@code fencing_guard_clean_2}. That is safe, because an
+     * advance is idempotent and refuses to run inside another transaction.
      */
     static Mono<Reply> around(MonitoredSession<?> session, MySqlErrors errors, Mono<Reply> advance) {
+        return attempt(session, errors, advance, DEADLOCK_RETRIES);
+    }
+
+    private static Mono<Reply> attempt(
+            MonitoredSession<?> session, MySqlErrors errors, Mono<Reply> advance, int retries) {
         return advance.onErrorResume(
-                errors::isLockTimeout,
-                timeout -> session.withRow(session.send(IS_OPEN))
-                        .filter(reply -> reply.text().equals("1"))
-                        .doOnNext(open -> session.markUnusable())
-                        .flatMap(open -> session.send(MySqlTransactionSql.ROLLBACK))
-                        .doOnCancel(session::markUnusable)
-                        .onErrorResume(e -> {
-                            session.markUnusable();
-                            timeout.addSuppressed(e);
-                            return Mono.empty();
-                        })
-                        .then(Mono.error(timeout)));
+                error -> errors.isLockTimeout(error) || errors.isDeadlock(error),
+                error -> rollBackIfOpen(session, error)
+                        .then(Mono.defer(() -> retries > 0 && canRetry(session, errors, error)
+                                ? attempt(session, errors, advance, retries - 1)
+                                : Mono.error(error))));
+    }
+
+    /** Tells whether an advance has lost a deadlock, and its caller and connection are still there. */
+    static boolean canRetry(MonitoredSession<?> session, MySqlErrors errors, Throwable error) {
+        return errors.isDeadlock(error) && !session.isUnusable() && !session.isCancelled();
+    }
+
+    /** Rolls back the procedure's transaction, or else marks the connection for eviction. */
+    private static Mono<Reply> rollBackIfOpen(MonitoredSession<?> session, Throwable failure) {
+        return session.withRow(session.send(IS_OPEN))
+                .filter(reply -> reply.text().equals("1"))
+                .flatMap(open -> session.send(MySqlTransactionSql.ROLLBACK))
+                .doOnCancel(session::markUnusable)
+                .onErrorResume(e -> {
+                    session.markUnusable();
+                    failure.addSuppressed(e);
+                    return Mono.empty();
+                });
     }
 }

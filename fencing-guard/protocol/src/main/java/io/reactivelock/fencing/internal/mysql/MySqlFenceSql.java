@@ -30,11 +30,25 @@ final class MySqlFenceSql {
      */
     static final String COMMIT = "CALL fencing_guard_commit()";
 
+    /** Opens a comment that sets variables for one statement on MariaDB, and that MySQL ignores. */
+    private static final String SET_STATEMENT = "/*M! SET STATEMENT ";
+
     /**
-     * Lifts MariaDB's {@code max_statement_time} for a call that changes a fence and limits its own waits. That limit
+     * Lifts MariaDB's {@code max_statement_time} for a call that limits its own waits, as an advance does. That limit
      * covers a whole procedure, so a short one would stop each advance before it gets past a paused holder.
      */
-    static final String UNLIMITED = "/*M! SET STATEMENT max_statement_time = 0 FOR */ ";
+    static final String UNLIMITED = SET_STATEMENT + "max_statement_time = 0 FOR */ ";
+
+    private static final String SAME_LOCK_TIMEOUT = "innodb_lock_wait_timeout = @@session.innodb_lock_wait_timeout";
+
+    /**
+     * Makes MariaDB restore the lock timeout after a call that can change a token. If such an UPDATE times out or
+     * deadlocks on an index entry, MariaDB skips the error handler with which the procedure would restore it.
+     */
+    static final String RESTORING = SET_STATEMENT + SAME_LOCK_TIMEOUT + " FOR */ ";
+
+    private static final String UNLIMITED_RESTORING =
+            SET_STATEMENT + "max_statement_time = 0, " + SAME_LOCK_TIMEOUT + " FOR */ ";
 
     /** The reply of {@link #highestToken} on a read-only server, such as a replica. */
     static final String READ_ONLY = "read-only";
@@ -54,6 +68,11 @@ final class MySqlFenceSql {
         this.lockSeconds = MySqlArguments.seconds(options.lockTimeout());
         this.graceMillis = (int) Math.min(1_000, options.lockTimeout().toMillis() / 5);
         this.idleSeconds = MySqlArguments.seconds(options.idleInTransactionTimeout());
+    }
+
+    /** Returns the index at which a statement begins, after any {@link #SET_STATEMENT} comment. */
+    static int statementStart(String sql) {
+        return sql.startsWith(SET_STATEMENT) ? sql.indexOf("*/ ") + "*/ ".length() : 0;
     }
 
     /** Validates the arguments, and returns the description of an operation for error messages. */
@@ -77,7 +96,7 @@ final class MySqlFenceSql {
      * reuses the columns of a prepared statement's first reply.
      */
     FenceCall advance(String resource, FencingToken token) {
-        String call = UNLIMITED + "CALL fencing_guard_enter_one(" + lease(resource, token) + ", 'advance', "
+        String call = UNLIMITED_RESTORING + "CALL fencing_guard_enter_one(" + lease(resource, token) + ", 'advance', "
                 + lockSeconds + ", " + graceMillis + ")";
         return new FenceCall(
                 "advance of resource '" + excerpt(resource) + "' to token " + token.value(), call, 0, List.of());
@@ -85,8 +104,8 @@ final class MySqlFenceSql {
 
     /** Returns the form of {@link #advance} for {@link MySqlSchemaFallback}. */
     Sql olderAdvance(String resource, FencingToken token) {
-        return Sql.of("CALL fencing_guard_advance_2(" + lease(resource, token) + ", " + lockSeconds + ", " + graceMillis
-                + ")");
+        return Sql.of(RESTORING + "CALL fencing_guard_advance_2(" + lease(resource, token) + ", " + lockSeconds + ", "
+                + graceMillis + ")");
     }
 
     /**
@@ -99,7 +118,7 @@ final class MySqlFenceSql {
     Sql check(String resource, FencingToken token, Duration lease) {
         List<Object> values =
                 List.of(MySqlArguments.hex(resource), token.value(), holder(token), lease.toMillis(), lockSeconds);
-        return new Sql("CALL fencing_guard_check_2(UNHEX(?), ?, UNHEX(?), ?, ?)", values, false);
+        return new Sql(RESTORING + "CALL fencing_guard_check_2(UNHEX(?), ?, UNHEX(?), ?, ?)", values, false);
     }
 
     /**
@@ -165,7 +184,7 @@ final class MySqlFenceSql {
         MySqlArguments.requireToken("upTo", upTo);
         return new FenceCall(
                 "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
-                UNLIMITED + "CALL fencing_guard_fence_off_3(UNHEX(?), ?, ?, ?)",
+                UNLIMITED_RESTORING + "CALL fencing_guard_fence_off_3(UNHEX(?), ?, ?, ?)",
                 0,
                 List.of(name, upTo, lockSeconds, graceMillis));
     }
@@ -177,17 +196,18 @@ final class MySqlFenceSql {
      * @param due the resources whose fences it must advance first, which only an older schema needs
      */
     String enter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
-        return "CALL fencing_guard_enter('" + leases(tokens, due) + "'" + entryArguments(steps);
+        return (due.isEmpty() ? "" : RESTORING) + "CALL fencing_guard_enter('" + leases(tokens, due) + "'"
+                + entryArguments(steps);
     }
 
     /** Returns the call that advances the fences that are due, and then does the same as {@link #enter}. */
     String advanceAndEnter(SortedMap<String, FencingToken> tokens, Set<String> due, String steps) {
-        return UNLIMITED + "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + entryArguments(steps);
+        return UNLIMITED_RESTORING + "CALL fencing_guard_enter_2('" + leases(tokens, due) + "'" + entryArguments(steps);
     }
 
     /** Returns the cheaper form of {@link #advanceAndEnter}, for one lease and steps that include "compare". */
     String advanceOneAndEnter(SortedMap<String, FencingToken> one, String steps) {
-        return UNLIMITED + "CALL fencing_guard_enter_one(" + lease(one) + entryArguments(steps);
+        return UNLIMITED_RESTORING + "CALL fencing_guard_enter_one(" + lease(one) + entryArguments(steps);
     }
 
     /**
@@ -219,7 +239,8 @@ final class MySqlFenceSql {
 
     /** Returns the shortcut for {@link #enter}, for one lease and steps that include "compare". */
     String quickEnter(SortedMap<String, FencingToken> one, boolean isDue, String steps) {
-        return "CALL fencing_guard_quick_enter(" + lease(one) + ", " + isDue + entryArguments(steps);
+        return (isDue ? RESTORING : "") + "CALL fencing_guard_quick_enter(" + lease(one) + ", " + isDue
+                + entryArguments(steps);
     }
 
     /**

@@ -21,8 +21,8 @@ import reactor.util.Loggers;
  */
 final class MySqlSchemaFallback {
     // Each older call takes the same parameters as its counterpart in MySqlFenceSql.
-    static final String FENCE_OFF = "CALL fencing_guard_fence_off_2(UNHEX(?), ?, ?, ?)";
-    static final String CHECK = "CALL fencing_guard_check(UNHEX(?), ?, UNHEX(?), ?, ?)";
+    static final String FENCE_OFF = MySqlFenceSql.RESTORING + "CALL fencing_guard_fence_off_2(UNHEX(?), ?, ?, ?)";
+    static final String CHECK = MySqlFenceSql.RESTORING + "CALL fencing_guard_check(UNHEX(?), ?, UNHEX(?), ?, ?)";
     static final String BEGIN = "CALL fencing_guard_begin(UNHEX(?), ?, UNHEX(?), ?, ?, ?, UNHEX(?))";
 
     private static final String OUTDATED = "The guard's newest procedures are missing or not granted to this user, so"
