@@ -6,11 +6,11 @@
 -- called by                  procedures (fencing_guard_...)
 -- -------------------------  ------------------------------------------------------------------------------------------
 -- this release               fence_off_3, check_2, begin_2, open, commit, enter, enter_2, enter_one, hold, hold_2,
---                            after_statement, leave, locate
+--                            after_statement, leave, locate, clean_step, set_defaults
 -- this release, as shortcut  quick_enter (for enter), quick_commit (for hold), quick_begin (for enter_one and begin_2)
 -- this release, as fallback  advance_2, fence_off_2, check, begin
--- operators and users        raise_2, clean_2
--- only older releases        advance, fence_off, quick_advance, raise, clean
+-- operators and users        raise_2, clean_3
+-- only older releases        advance, fence_off, quick_advance, raise, clean, clean_2
 -- other procedures           all the rest
 --
 -- The shortcuts are optional. They handle the common case of one valid lease and no other session on its resource, and
@@ -28,14 +28,16 @@ SET @reactive_lock_mode = @@session.sql_mode, @@session.sql_mode = 'STRICT_ALL_T
 
 -- One row per resource, with the highest token and its holder. The row with the empty name is the floor: a new resource
 -- must start above it. The last three columns identify the latest check that wrote the row. Times are in UTC.
+-- The defaults give a new row its final size. If its first check enlarged it, the page could split, and InnoDB would
+-- give that transaction a gap lock, which blocks new resources until the work ends.
 CREATE TABLE IF NOT EXISTS fencing_guard (
     resource      VARBINARY(1536) NOT NULL PRIMARY KEY,
     token         BIGINT          NOT NULL,
     holder        BINARY(16)      NOT NULL,
     advanced_at   DATETIME(6)     NOT NULL,
-    check_id      BIGINT UNSIGNED,
-    check_session BIGINT UNSIGNED,
-    check_until   DATETIME(6),
+    check_id      BIGINT UNSIGNED DEFAULT 0,
+    check_session BIGINT UNSIGNED DEFAULT 0,
+    check_until   DATETIME(6)     DEFAULT '2000-01-01',
     UNIQUE KEY fencing_guard_lease (resource, token DESC, holder)
 ) ENGINE = InnoDB ROW_FORMAT = DYNAMIC
 //

@@ -1,6 +1,6 @@
 
 -- MAINTENANCE
--- Operators call raise_2 and clean_2; see docs/fence-operations.md. The floor is the row with the empty name, and a new
+-- Operators call raise_2; see docs/fence-operations.md. The floor is the row with the empty name, and a new
 -- resource's token must be above it.
 
 -- Changes the fences up to a token, in batches and in the order of their names. With a time, it deletes those that were
@@ -111,10 +111,8 @@ BEGIN
 END
 //
 
--- Deletes the fences that were not advanced within the age, and leaves their highest token as the floor. An old row
--- stays unless a younger row has a higher token, because as the floor its token could block all new resources. The
--- floor is committed first, because each new resource waits for it. A call that was stopped can be repeated.
--- Fences in use are skipped.
+-- The cleanup of older releases. Operators should use fencing_guard_clean_3, because this one also waits for the locks
+-- of younger fences, and on MariaDB can deadlock with their advances.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_clean_2(p_age_seconds BIGINT)
 SQL SECURITY INVOKER
 BEGIN

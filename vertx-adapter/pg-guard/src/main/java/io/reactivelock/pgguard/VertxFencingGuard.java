@@ -23,6 +23,7 @@ import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Tuple;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -156,6 +157,24 @@ public final class VertxFencingGuard {
      */
     public Future<Void> lift(String table) {
         return Futures.start(guard.lift(table));
+    }
+
+    /**
+     * Deletes the fences that no holder has advanced within the age. Call it daily if your lock names contain IDs.
+     * Stale holders stay locked out, because a new fence must start above the highest deleted token. A fence stays
+     * while a transaction locks it, or until a younger fence has a higher token.
+     *
+     * <p>The call commits in batches, and returns its connection to the pool after each. It is safe to repeat after
+     * any failure. A missing privilege is a permanent {@link FencingGuardException} that names the {@code GRANT}.
+     * A future cannot be cancelled, but closing the pool stops the call.
+     *
+     * @param age 1 minute to 36,500 days. It must exceed the longest time for which any lock is held, because the
+     *     writes of a holder fail once its fence is deleted
+     * @return the number of deleted fences
+     * @throws IllegalArgumentException if the age is out of range
+     */
+    public Future<Long> deleteOldFences(Duration age) {
+        return Futures.start(guard.deleteOldFences(age));
     }
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.pgguard;
 import io.reactivelock.fencing.r2dbc.AdvanceContract;
 import io.reactivelock.fencing.r2dbc.BulkAdvanceContract;
 import io.reactivelock.fencing.r2dbc.CheckContract;
+import io.reactivelock.fencing.r2dbc.CleanupContract;
 import io.reactivelock.fencing.r2dbc.ConnectionsContract;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.DurabilityContract;
@@ -52,6 +53,13 @@ class VertxFencingGuardContractTest {
     @Nested
     class Advances extends AdvanceContract.OnPostgres {
         Advances() {
+            super(hostile);
+        }
+    }
+
+    @Nested
+    class Cleanup extends CleanupContract.OnPostgres {
+        Cleanup() {
             super(hostile);
         }
     }

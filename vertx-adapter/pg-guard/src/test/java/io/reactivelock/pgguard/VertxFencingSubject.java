@@ -217,6 +217,16 @@ record VertxFencingSubject(
     }
 
     @Override
+    public Mono<Long> deleteOldFences(Duration age) {
+        return mono(() -> guard.deleteOldFences(age));
+    }
+
+    @Override
+    public boolean canCancelCleanup() {
+        return false;
+    }
+
+    @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters) {
         return mono(() -> guard.update(resource, token, database.sql(sql), Tuple.from(Arrays.asList(parameters))));
     }

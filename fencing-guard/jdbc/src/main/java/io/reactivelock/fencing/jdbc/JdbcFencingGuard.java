@@ -10,8 +10,10 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.FenceCleanup;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -154,6 +156,29 @@ public final class JdbcFencingGuard implements FencingGuard {
      */
     public void lift(String table) {
         await("lift()", database -> database.guard().lift(table));
+    }
+
+    /**
+     * Deletes the fences that no holder has advanced within the age. Call it daily if your lock names contain IDs.
+     * Stale holders stay locked out, because a new fence must start above the highest deleted token. A fence stays
+     * while a transaction locks it, or until a younger fence has a higher token.
+     *
+     * <p>The call commits in batches, and returns its connection to the pool after each. It is safe to repeat after
+     * any failure. A missing privilege is a permanent {@link FencingGuardException} that names the {@code GRANT}.
+     * An interrupt stops the running batch, and keeps the earlier ones.
+     *
+     * @param age 1 minute to 36,500 days. It must exceed the longest time for which any lock is held, because the
+     *     writes of a holder fail once its fence is deleted
+     * @return the number of deleted fences
+     * @throws IllegalArgumentException if the age is out of range
+     * @throws InterruptedException if the thread is interrupted
+     */
+    public long deleteOldFences(Duration age) throws InterruptedException {
+        FenceCleanup.requireAge(age);
+        BlockingCalls.requireBlockingThread("deleteOldFences()");
+        return BlockingCalls.await(
+                        lazyDatabase.find().flatMap(database -> database.guard().deleteOldFences(age)))
+                .orElseThrow();
     }
 
     private void await(String method, Function<FencedDatabase, Mono<Void>> call) {

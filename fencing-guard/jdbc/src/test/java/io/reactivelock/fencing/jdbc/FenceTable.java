@@ -73,7 +73,7 @@ final class FenceTable implements AutoCloseable {
     }
 
     String clean() {
-        return isPostgres ? "CALL fencing_guard3_clean('30 days')" : "CALL fencing_guard_clean_2(30 * 86400)";
+        return isPostgres ? "CALL fencing_guard3_clean('30 days')" : "CALL fencing_guard_clean_3(30 * 86400)";
     }
 
     String limitLockWaits(int seconds) {

@@ -153,6 +153,11 @@ final class JdbcSubject implements GuardSubject {
     }
 
     @Override
+    public Mono<Long> deleteOldFences(Duration age) {
+        return protocol.deleteOldFences(age);
+    }
+
+    @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters) {
         return run(protocol.update(resource, token, database.sql(sql)), parameters);
     }

@@ -110,6 +110,18 @@ abstract class MaintenanceContract {
         advance("n:7", FenceTable.TOKEN + 1);
     }
 
+    @Test
+    void theGuardDeletesOldFencesUnlessItIsInterrupted() throws Exception { // E19
+        table.fill(100);
+        advance("young", 10);
+
+        Thread.currentThread().interrupt();
+        assertThatThrownBy(() -> table.guard.deleteOldFences(Duration.ofDays(30)))
+                .isInstanceOf(InterruptedException.class);
+
+        assertThat(table.guard.deleteOldFences(Duration.ofDays(30))).isEqualTo(100);
+    }
+
     /** Takes a million fences with {@code -Dreactivelock.long=true}. It only prints the times. */
     @Test
     @Tag("nightly")

@@ -18,6 +18,9 @@ import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import java.io.IOException;
 import java.io.InputStream;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -45,6 +48,7 @@ class SchemaGapsTest {
 
     private static final Pattern STATEMENT = Pattern.compile("(?ms)^CREATE .*?(?=^//)");
     private static final String OUTDATED = "newest procedures are missing";
+    private static final String NO_DEFAULTS = "lacks its column defaults";
     private static final String SALE = "UPDATE stock SET sold = sold + 1";
     private static final String SWITCH = "CREATE PROCEDURE fencing_guard_ends_no_session() BEGIN END";
     private static final LockRequest ITEM = LockRequest.of("item").leaseTime(Duration.ofHours(1));
@@ -134,6 +138,49 @@ class SchemaGapsTest {
         FencedShop.of(fresh.r2dbcMariadbUrl()).guard().createSchema().block(PATIENCE);
 
         assertThat(bodies(database)).isEqualTo(bodies(fresh));
+    }
+
+    @Test
+    void theUpgradeGivesANewFenceItsFinalSize() {
+        guard.createSchema().then(guard.advance("item", Database.token(1))).block(PATIENCE);
+
+        assertThat(database.execute("SELECT COUNT(CONCAT(check_id, check_session, check_until)) FROM fencing_guard"
+                        + " WHERE resource = 'item'"))
+                .containsExactly("1");
+        assertThat(log.getErrContent()).doesNotContain(NO_DEFAULTS);
+    }
+
+    @Test
+    void withoutTheAlterPrivilegeTheUpgradeNamesTheMissingStatement() {
+        MySqlDatabase user = MYSQL.server().newUser(database, "SELECT, INSERT, UPDATE, EXECUTE, CREATE ROUTINE");
+
+        FencedShop.of(user.r2dbcMariadbUrl()).guard().createSchema().block(PATIENCE);
+
+        assertThat(log.getErrContent()).containsOnlyOnce(NO_DEFAULTS);
+        database.execute(log.getErrContent().replaceAll("(?s).*(ALTER TABLE \\V*).*", "$1"));
+        guard.verifySchema().block(PATIENCE);
+        assertThat(log.getErrContent()).containsOnlyOnce(NO_DEFAULTS);
+    }
+
+    @Test
+    void theUpgradeGivesWayToAnOpenTransactionAndTriesAgainNextTime() throws SQLException {
+        try (Connection work = database.connect();
+                Statement statement = work.createStatement()) {
+            work.setAutoCommit(false);
+            statement.execute("SELECT token FROM fencing_guard FOR UPDATE");
+
+            guard.createSchema().block(PATIENCE);
+
+            assertThat(log.getErrContent()).containsOnlyOnce(NO_DEFAULTS);
+            assertThat(database.execute(
+                            "SET lock_wait_timeout = 66, innodb_lock_wait_timeout = 77",
+                            "CALL fencing_guard_set_defaults()",
+                            "SELECT CONCAT_WS(' ', @@lock_wait_timeout, @@innodb_lock_wait_timeout)"))
+                    .containsExactly("66 77");
+            work.commit();
+        }
+        guard.createSchema().block(PATIENCE);
+        assertThat(log.getErrContent()).containsOnlyOnce(NO_DEFAULTS);
     }
 
     @Test

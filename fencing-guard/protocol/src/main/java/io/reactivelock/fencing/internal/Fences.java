@@ -29,6 +29,9 @@ public interface Fences {
     /** Undoes {@link #enforce}. */
     Mono<Void> lift(String table);
 
+    /** Returns the SQL that deletes old fences. */
+    CleanupSql cleanupSql();
+
     /** Adds the columns with which each row of a table carries its own fence. */
     Mono<Void> fenceRows(RowFence rows);
 

@@ -112,6 +112,10 @@ public final class SqlGuard<C> {
         return observed(fences.lift(table));
     }
 
+    public Mono<Long> deleteOldFences(Duration age) {
+        return observed(new FenceCleanup(runner, fences.cleanupSql(), age).run());
+    }
+
     public Mono<Void> fenceRows(RowFence rows) {
         return observed(fences.fenceRows(rows));
     }

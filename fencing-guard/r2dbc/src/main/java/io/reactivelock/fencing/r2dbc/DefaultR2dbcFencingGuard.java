@@ -16,6 +16,7 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.internal.BindRecorder;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -143,6 +144,11 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     @Override
     public Mono<Void> lift(String table) {
         return guard.lift(table);
+    }
+
+    @Override
+    public Mono<Long> deleteOldFences(Duration age) {
+        return guard.deleteOldFences(age);
     }
 
     @Override

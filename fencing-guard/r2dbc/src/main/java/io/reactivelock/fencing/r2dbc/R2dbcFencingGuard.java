@@ -11,6 +11,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.sql.internal.ConnectionTemplate;
+import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -125,6 +126,26 @@ public interface R2dbcFencingGuard extends FencingGuard {
      * @return completion
      */
     Mono<Void> lift(String table);
+
+    /**
+     * Deletes the fences that no holder has advanced within the age. Call it daily if your lock names contain IDs.
+     * Stale holders stay locked out, because a new fence must start above the highest deleted token. A fence stays
+     * while a transaction locks it, or until a younger fence has a higher token.
+     *
+     * <p>The call commits in batches, and returns its connection to the pool after each. It is safe to repeat after
+     * any failure. A missing privilege is a permanent {@link FencingGuardException} that names the {@code GRANT}.
+     * Cancelling stops the running batch, and keeps the earlier ones.
+     *
+     * @param age 1 minute to 36,500 days. It must exceed the longest time for which any lock is held, because the
+     *     writes of a holder fail once its fence is deleted
+     * @return the number of deleted fences. The default implementation signals
+     *     {@link UnsupportedOperationException}, so a wrapper of a guard must delegate this method
+     * @throws IllegalArgumentException if the age is out of range
+     */
+    default Mono<Long> deleteOldFences(Duration age) {
+        return Mono.error(() ->
+                new UnsupportedOperationException(getClass().getName() + " does not implement deleteOldFences()"));
+    }
 
     /**
      * Checks the token in the caller's transaction, and locks the resource's fence until that transaction ends. A later

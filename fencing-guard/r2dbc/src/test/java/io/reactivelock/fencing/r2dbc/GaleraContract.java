@@ -38,7 +38,7 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
             GuardSubject two = opened(nodes.get(1), Map.of());
             await(one.advance(resource, first)
                     .then(one.update(resource, first, "UPDATE log SET seq = 1 WHERE resource = $1", resource)));
-            assertThat(nodes.get(0).number("SELECT COUNT(check_until) FROM fencing_guard"))
+            assertThat(nodes.get(0).number("SELECT COUNT(NULLIF(check_id, 0)) FROM fencing_guard"))
                     .isOne();
             cluster.awaitReplication();
 

@@ -5,6 +5,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
+import java.time.Duration;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -38,6 +39,13 @@ public interface GuardSubject {
     Mono<Void> enforce(String table, String expression);
 
     Mono<Void> lift(String table);
+
+    Mono<Long> deleteOldFences(Duration age);
+
+    /** Tells whether cancelling {@link #deleteOldFences} reaches the guard, which it does not through a future. */
+    default boolean canCancelCleanup() {
+        return true;
+    }
 
     Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters);
 

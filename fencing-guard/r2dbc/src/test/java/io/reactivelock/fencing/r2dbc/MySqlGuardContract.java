@@ -17,9 +17,23 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
+    class Cleanup extends CleanupContract.OnMySql {
+        Cleanup() {
+            super(pair());
+        }
+    }
+
+    @Nested
     @Tag("nightly")
     class BulkAdvances extends BulkAdvanceContract<MySqlGuardDatabase> {
         BulkAdvances() {
+            super(pair());
+        }
+    }
+
+    @Nested
+    class IndexConflicts extends MySqlIndexConflictContract {
+        IndexConflicts() {
             super(pair());
         }
     }

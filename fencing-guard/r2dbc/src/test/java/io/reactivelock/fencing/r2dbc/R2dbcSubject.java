@@ -109,6 +109,11 @@ public record R2dbcSubject(
     }
 
     @Override
+    public Mono<Long> deleteOldFences(Duration age) {
+        return guard.deleteOldFences(age);
+    }
+
+    @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters) {
         return guard.update(resource, token, database.sql(sql), statement -> bind(statement, parameters));
     }

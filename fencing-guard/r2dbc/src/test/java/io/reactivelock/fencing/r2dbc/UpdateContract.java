@@ -365,7 +365,8 @@ public abstract class UpdateContract<D extends GuardDatabase> extends GuardContr
 
         /** An update writes the fence row only if it runs in a transaction. */
         private boolean usedTransaction() {
-            return database.number("SELECT COUNT(check_id) FROM fencing_guard WHERE resource = '" + resource + "'")
+            return database.number(
+                            "SELECT COUNT(NULLIF(check_id, 0)) FROM fencing_guard WHERE resource = '" + resource + "'")
                     == 1;
         }
     }

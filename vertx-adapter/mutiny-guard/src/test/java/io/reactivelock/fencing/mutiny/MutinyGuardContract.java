@@ -29,6 +29,7 @@ import io.vertx.mutiny.sqlclient.Tuple;
 import jakarta.persistence.PersistenceException;
 import jakarta.persistence.RollbackException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -104,6 +105,17 @@ abstract class MutinyGuardContract {
                 locked(outer -> Uni.join().all(Collections.nCopies(100, sale)).andFailFast())));
 
         assertThat(sold()).isEqualTo(100);
+    }
+
+    @Test
+    void deletesOldFences() { // E19
+        await(lockedTwice((outer, inner) -> Uni.createFrom().voidItem()));
+        await(locked(lease -> Uni.createFrom().voidItem()));
+        await(send(
+                shop.pool,
+                "UPDATE fencing_guard SET advanced_at = '2000-01-01' WHERE resource = 'item:" + otherSku + "'"));
+
+        assertThat(await(shop.guard.deleteOldFences(Duration.ofDays(30)))).isOne();
     }
 
     @Test

@@ -62,6 +62,15 @@ public final class MySqlSchema {
             "fencing_guard_raise_2",
             "fencing_guard_clean_2");
 
+    /** The procedures, besides the shortcuts, that no guarded write needs. */
+    private static final List<String> OPTIONAL = List.of(
+            "fencing_guard_open",
+            "fencing_guard_clean_begin",
+            "fencing_guard_clean_batch",
+            "fencing_guard_clean_step",
+            "fencing_guard_clean_3",
+            "fencing_guard_set_defaults");
+
     private static final String SCRIPT = "/io/reactivelock/fencing/mysql/fencing_guard.sql";
     private static final String INDEX = "fencing_guard_lease";
 
@@ -114,7 +123,7 @@ public final class MySqlSchema {
      */
     public static List<String> required(Collection<String> existing) {
         return missing(existing).stream()
-                .filter(name -> !name.equals("fencing_guard_open") && !name.startsWith(SHORTCUT))
+                .filter(name -> !OPTIONAL.contains(name) && !name.startsWith(SHORTCUT))
                 .filter(name -> !SECOND_GENERATION.contains(name) || existing.contains(SWITCH))
                 .toList();
     }
@@ -140,7 +149,7 @@ public final class MySqlSchema {
     private static Map<String, String> read() {
         try (InputStream script = Objects.requireNonNull(MySqlSchema.class.getResourceAsStream(SCRIPT), SCRIPT)) {
             Map<String, String> objects = new LinkedHashMap<>();
-            Matcher object = OBJECT.matcher(new String(script.readAllBytes(), UTF_8).replaceAll(" *-- .*", ""));
+            Matcher object = OBJECT.matcher(new String(script.readAllBytes(), UTF_8).replaceAll(" *(--|#) .*", ""));
             while (object.find()) {
                 // MySQL before 8.0.29 has no IF NOT EXISTS for procedures
                 objects.put(

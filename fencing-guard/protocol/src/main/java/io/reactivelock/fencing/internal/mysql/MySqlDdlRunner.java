@@ -42,7 +42,7 @@ final class MySqlDdlRunner {
                 session -> objects(session, description)
                         .flatMap(existing -> create(session, existing))
                         .then(verify(session, description))
-                        .then());
+                        .then(MySqlColumnDefaults.add(session, errors)));
     }
 
     /** Creates the missing objects. If all are optional, it ignores a rejection, such as for a missing privilege. */
@@ -67,6 +67,7 @@ final class MySqlDdlRunner {
                 description,
                 session -> verify(session, description)
                         .flatMap(existing -> new MySqlPrivileges(errors).warn(session, existing))
+                        .then(MySqlColumnDefaults.warnIfMissing(session))
                         .then(triggerProbe.verify(session, description)));
     }
 

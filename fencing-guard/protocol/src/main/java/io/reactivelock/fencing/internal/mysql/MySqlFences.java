@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.CleanupSql;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.GuardTransaction;
 import io.reactivelock.fencing.internal.KeepAlive;
@@ -80,6 +81,11 @@ final class MySqlFences implements Fences {
     @Override
     public Mono<Void> lift(String table) {
         return ddl.lift(table);
+    }
+
+    @Override
+    public CleanupSql cleanupSql() {
+        return new MySqlCleanupSql(errors);
     }
 
     @Override
@@ -280,14 +286,18 @@ final class MySqlFences implements Fences {
 
     /**
      * Sends {@link MySqlFenceSql#quickBegin}, or else a separate advance. A cluster needs the latter, because only a
-     * commit proves that this node has applied the previous holder's writes. (E2)
+     * commit proves that this node has applied the previous holder's writes. So does a deadlock for which MariaDB has
+     * skipped the shortcut's own fallback. (E2)
      */
     private Mono<Reply> advanceForWrite(
             GuardTransaction<?> transaction, String description, String resource, FencingToken token) {
         MonitoredSession<?> session = transaction.monitored();
-        Supplier<Mono<Reply>> quick =
-                () -> session.send(fence.quickBegin(resource, token, idleLimit(transaction.context(), token)));
         Supplier<Mono<Reply>> separate = () -> sendAdvance(session, resource, token, fence.advance(resource, token));
+        Supplier<Mono<Reply>> quick =
+                () -> session.send(fence.quickBegin(resource, token, idleLimit(transaction.context(), token)))
+                        .onErrorResume(
+                                error -> MySqlAdvanceCleanup.canRetry(session, errors, error),
+                                deadlock -> dialect.rollBack(session).then(Mono.defer(separate)));
         return session.withRow(shared.settings()
                 .of(session, description)
                 .flatMap(server -> server.isInCluster()
