@@ -121,6 +121,12 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-recipes</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>vertx-adapter-idempotency</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -33,7 +33,9 @@ class SpringResultsTest {
                 arguments(Release.MAIN_1409573E, "ReactiveShop"),
                 arguments(Release.MAIN_1409573E, "BlockingShop"),
                 arguments(Release.ED47761A, "ReactiveShop"),
-                arguments(Release.ED47761A, "BlockingShop"));
+                arguments(Release.ED47761A, "BlockingShop"),
+                arguments(Release.MAIN_79076176, "ReactiveShop"),
+                arguments(Release.MAIN_79076176, "BlockingShop"));
     }
 
     @ParameterizedTest(name = "{1} of {0}")

@@ -23,7 +23,8 @@ public enum Release {
     MAIN_0E56BB1B("0e56bb1bf5acc590b47dcf52048c79eb2111e5ba", Release.WITHOUT_RLOCK),
     MAIN_3ACA48CD("3aca48cdf656325a47e09a93ef399316cba1783b", Release.WITHOUT_RLOCK),
     MAIN_1409573E("1409573eb70e7b19487ab30c959f932b6d567f1e", Release.WITHOUT_RLOCK),
-    ED47761A("ed47761ab0814c54cd7216e32364d4627c38e21b", Release.WITHOUT_RLOCK);
+    ED47761A("ed47761ab0814c54cd7216e32364d4627c38e21b", Release.WITHOUT_RLOCK),
+    MAIN_79076176("79076176bfc0a697cd63108b7316016d8f488ed8", Release.WITHOUT_RLOCK);
 
     private static final String WITHOUT_EXAMPLES =
             "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/example";

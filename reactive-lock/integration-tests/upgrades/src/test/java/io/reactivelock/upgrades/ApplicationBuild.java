@@ -38,6 +38,11 @@ record ApplicationBuild(Class<? extends Application> type, String main, JavaProg
             sources.addAll(sources(main, "Operator", "Payments", "SqlApplication"));
             classPath.addAll(release.classPath("reactive-lock-operate", "fencing-guard", "vertx-adapter-idempotency"));
         }
+        if (release.compareTo(Release.MAIN_79076176) >= 0) {
+            main = "ScheduledMain";
+            sources.addAll(sources(main, "DailyJob"));
+            classPath.addAll(release.classPath("reactive-lock-recipes"));
+        }
         // The modules leave the choice of DynamoDB's HTTP client and of the MySQL clients to the application.
         JavaProgram.currentClassPath().stream()
                 .filter(jar ->

@@ -37,7 +37,12 @@ import reactor.core.publisher.Flux;
 @DisplayName("a Redis Cluster across releases")
 class RedisClusterTest {
     static final List<Release> RELEASES = List.of(
-            Release.A3DCCAF, Release.MAIN_0E56BB1B, Release.MAIN_3ACA48CD, Release.MAIN_1409573E, Release.ED47761A);
+            Release.A3DCCAF,
+            Release.MAIN_0E56BB1B,
+            Release.MAIN_3ACA48CD,
+            Release.MAIN_1409573E,
+            Release.ED47761A,
+            Release.MAIN_79076176);
 
     private static final String[] ARTIFACTS = {"reactive-lock-redis", "fencing-guard-redis"};
 

@@ -16,6 +16,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNote;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.upgrades.application.Application;
+import io.reactivelock.upgrades.application.DailyJob;
 import io.reactivelock.upgrades.application.GuardedApplication;
 import io.reactivelock.upgrades.application.Scenario;
 import java.time.Instant;
@@ -28,6 +29,21 @@ import reactor.core.publisher.Mono;
 /** Checks that today's code understands the parts of a loaded {@link Scenario}. */
 final class ScenarioChecks {
     private ScenarioChecks() {}
+
+    /** Today's job finds the recorded period, and records the next one where the release would look for it. */
+    static void jobPeriods(Application today) {
+        Mono<Instant> recorded = today.backend()
+                .notes()
+                .orElseThrow()
+                .read("reactive-lock:period:" + DailyJob.NAME)
+                .map(note -> Instant.ofEpochMilli(note.token()));
+        Instant next = DailyJob.PERIOD.plus(Scenario.DAY);
+        assertThat(await(recorded)).isEqualTo(DailyJob.PERIOD);
+
+        DailyJob.catchUp(today, next.plusSeconds(3600));
+
+        assertThat(await(recorded)).isEqualTo(next);
+    }
 
     static void locks(Application today) {
         LockBackend backend = today.backend();

@@ -80,6 +80,7 @@ abstract class StoreContract<A extends Application> {
             case "fences" -> ScenarioChecks.fences((GuardedApplication) today);
             case "operator-notes" -> OperatorChecks.notes(today);
             case "revocation" -> OperatorChecks.revocation(today);
+            case "job-periods" -> ScenarioChecks.jobPeriods(today);
             default -> throw new IllegalArgumentException("No check for the part '" + part + "'");
         }
     }

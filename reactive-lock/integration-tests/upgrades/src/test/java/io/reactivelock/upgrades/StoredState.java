@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.format.DateTimeFormatter;
@@ -29,6 +30,9 @@ record StoredState(Instant recorded, List<String> parts, List<List<String>> rows
 
     /** The seconds of a time in milliseconds or microseconds. */
     private static final Pattern EPOCH_TIME = Pattern.compile("(?<!\\d)\\d{10}(?=(\\d{3}){1,2}(?!\\d))");
+
+    /** The record of a daily job's period is kept for 401 days. */
+    private static final Duration LATEST_EXPIRY = Duration.ofDays(402);
 
     static Path file(Release release, String store) {
         return Path.of("src/test/resources/states", release.toString(), store + ".tsv");
@@ -73,7 +77,8 @@ record StoredState(Instant recorded, List<String> parts, List<List<String>> rows
                         .format(DateTimeFormatter.ISO_LOCAL_DATE_TIME));
         return EPOCH_TIME.matcher(moved).replaceAll(digits -> {
             long number = Long.parseLong(digits.group());
-            boolean isTime = Math.abs(number - recorded.getEpochSecond()) < 2 * Scenario.DAY.toSeconds();
+            long ahead = number - recorded.getEpochSecond();
+            boolean isTime = ahead > -2 * Scenario.DAY.toSeconds() && ahead < LATEST_EXPIRY.toSeconds();
             return isTime ? Long.toString(number + seconds) : digits.group();
         });
     }

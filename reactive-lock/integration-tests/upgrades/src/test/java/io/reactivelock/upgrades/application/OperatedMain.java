@@ -5,11 +5,13 @@ public final class OperatedMain {
     private OperatedMain() {}
 
     public static void main(String[] arguments) {
-        Main.run(arguments, application -> {
-            Operator.record(application);
-            if (application instanceof SqlApplication sql) {
-                Payments.record(sql);
-            }
-        });
+        Main.run(arguments, OperatedMain::record);
+    }
+
+    static void record(Application application) {
+        Operator.record(application);
+        if (application instanceof SqlApplication sql) {
+            Payments.record(sql);
+        }
     }
 }
