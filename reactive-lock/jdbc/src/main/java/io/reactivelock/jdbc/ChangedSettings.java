@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import io.reactivelock.sql.internal.pools.PoolSetUp;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
@@ -34,6 +35,9 @@ final class ChangedSettings {
             throws SQLException {
         ChangedSettings settings = new ChangedSettings(connection);
         connection.setNetworkTimeout(Runnable::run, (int) networkTimeout.toMillis());
+        if (isPooled) {
+            PoolSetUp.endOpenTransaction(connection); // turning auto-commit on would commit another borrower's writes
+        }
         connection.setAutoCommit(true);
         if (database == Database.MYSQL && isPooled) {
             try (Statement statement = connection.createStatement();

@@ -25,6 +25,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -72,6 +74,53 @@ abstract class PoolsContract {
             await(pool::hasAllBack);
             assertThat(describe(sessions)).isEqualTo(before);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void neitherCommitsNorJoinsTheTransactionOfAnEarlierBorrower(boolean autoCommit) throws SQLException {
+        String table = "left_open_" + autoCommit;
+        store.query("CREATE TABLE " + table + " (n int)");
+        List<Connection> sessions = sessionsAfter(autoCommit, "BEGIN", "INSERT INTO " + table + " VALUES (1)");
+        try (StubbornPool pool = new StubbornPool(sessions)) {
+            LockClient locks = LockClient.create(store.backend(pool.dataSource()));
+
+            locks.acquire(LockRequest.of(table).leaseTime(Duration.ofHours(1)).waitTime(PATIENCE))
+                    .block(PATIENCE);
+
+            assertThat(store.query("SELECT count(*) FROM reactive_lock WHERE name = '" + table + "'"))
+                    .isEqualTo("1");
+            locks.close().block(PATIENCE);
+            assertThat(store.query("SELECT count(*) FROM " + table)).isEqualTo("0");
+        }
+    }
+
+    @Test
+    void keepsTheSettingsThatAPoolHasNotCommitted() throws SQLException {
+        List<Connection> sessions = sessionsAfter(false, setUp);
+        try (StubbornPool pool = new StubbornPool(sessions)) {
+            String before = ask(sessions.get(1));
+
+            handOverAndClose(withoutEvictions(store.backend(pool.dataSource())));
+
+            await(pool::hasAllBack);
+            assertThat(ask(sessions.get(1))).isEqualTo(before);
+        }
+    }
+
+    private List<Connection> sessionsAfter(boolean autoCommit, String... statements) throws SQLException {
+        List<Connection> sessions = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            Connection session = store.connect();
+            session.setAutoCommit(autoCommit);
+            try (Statement statement = session.createStatement()) {
+                for (String sql : statements) {
+                    statement.execute(sql);
+                }
+            }
+            sessions.add(session);
+        }
+        return sessions;
     }
 
     @Test

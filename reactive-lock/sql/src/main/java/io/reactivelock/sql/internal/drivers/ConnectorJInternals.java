@@ -41,9 +41,18 @@ final class ConnectorJInternals implements JdbcDriver {
     private static final ForeignMember SOCKET =
             field(named("com.mysql.cj.protocol.AbstractSocketConnection"), "mysqlSocket");
 
+    private static final ForeignMember SERVER_SESSION = method(named("com.mysql.cj.CoreSession"), "getServerSession");
+    private static final ForeignMember IN_TRANSACTION =
+            method(named("com.mysql.cj.protocol.ServerSession"), "inTransactionOnServer");
+
     @Override
     public ForeignType connectionType() {
         return CONNECTION_TYPE;
+    }
+
+    @Override
+    public boolean reportsTransaction(Connection connection) throws ReflectiveOperationException {
+        return Boolean.TRUE.equals(IN_TRANSACTION.of(SERVER_SESSION.of(SESSION.of(physicalConnection(connection)))));
     }
 
     @Override

@@ -29,8 +29,9 @@ public final class DriverParts {
             part("its forced close", "a connection to a silent server keeps its place in the pool until TCP gives up");
     static final HiddenPart TRANSACTION_REPLAY =
             part("its option transactionReplay", "you must keep that option off yourself, or a write can run twice");
-    static final HiddenPart TRANSACTION_STATE =
-            part("the state of its transaction", "the guard can undo the settings that the pool has left uncommitted");
+    static final HiddenPart TRANSACTION_STATE = part(
+            "the state of its transaction",
+            "what the pool or an earlier borrower has left uncommitted can be rolled back without a warning");
     static final HiddenPart MULTI_QUERIES =
             part("its option allowMultiQueries", "the guard sends each batch whole, as if that option were on");
     static final HiddenPart RECONNECTS =

@@ -31,6 +31,9 @@ interface JdbcDriver {
     /** Returns whether the driver never replaces the session behind this connection. */
     boolean keepsSession(Connection connection) throws ReflectiveOperationException;
 
+    /** Returns the driver's record of whether a transaction is open, including a failed one. It sends nothing. */
+    boolean reportsTransaction(Connection connection) throws ReflectiveOperationException;
+
     /** Notifies the driver's built-in pool, if it has one, that the connection is broken. */
     default void reportAsBroken(Connection connection) throws ReflectiveOperationException {}
 

@@ -4,6 +4,7 @@ import java.lang.reflect.InvocationHandler;
 import java.sql.Connection;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -85,6 +86,29 @@ public final class JdbcDrivers {
     public static boolean isInPostgresTransaction(Connection connection) {
         return DriverParts.TRANSACTION_STATE
                 .reach(connection, () -> PgJdbcInternals.isInTransaction(connection))
+                .orElse(false);
+    }
+
+    /**
+     * Returns whether a transaction is open, or false if the driver hides that. It normally sends nothing. MariaDB
+     * Connector/J 3.5 assumes a transaction after every error, so its report of one is confirmed with a round trip.
+     *
+     * @param handle the pool's proxy of the connection, which lets the pool see a failure of that round trip
+     */
+    public static boolean hasOpenTransaction(Connection handle, Connection connection) throws SQLException {
+        boolean isReported = reportsTransaction(connection);
+        if (!isReported || !MariaDbJdbcInternals.isDriverOf(connection)) {
+            return isReported;
+        }
+        try (Statement refresh = handle.createStatement()) {
+            refresh.execute("DO 0");
+        }
+        return reportsTransaction(connection);
+    }
+
+    private static boolean reportsTransaction(Connection connection) {
+        return DriverParts.TRANSACTION_STATE
+                .reach(connection, () -> of(connection).reportsTransaction(connection))
                 .orElse(false);
     }
 

@@ -33,9 +33,21 @@ final class MariaDbJdbcInternals implements JdbcDriver {
     private static final ForeignMember OPTIONS = method(named("org.mariadb.jdbc.client.Context"), "getConf");
     private static final ForeignMember REPLAYS = method(named("org.mariadb.jdbc.Configuration"), "transactionReplay");
 
+    private static final ForeignMember STATUS = method(named("org.mariadb.jdbc.client.Context"), "getServerStatus");
+    private static final int IN_TRANSACTION = 1;
+
+    static boolean isDriverOf(Connection connection) {
+        return CONNECTION_TYPE.isInstance(connection);
+    }
+
     @Override
     public ForeignType connectionType() {
         return CONNECTION_TYPE;
+    }
+
+    @Override
+    public boolean reportsTransaction(Connection connection) throws ReflectiveOperationException {
+        return STATUS.of(CONTEXT.of(connection)) instanceof Integer status && (status & IN_TRANSACTION) != 0;
     }
 
     @Override

@@ -34,6 +34,11 @@ final class PgJdbcInternals implements JdbcDriver {
     }
 
     @Override
+    public boolean reportsTransaction(Connection connection) throws ReflectiveOperationException {
+        return !String.valueOf(TRANSACTION.of(connection)).equals("IDLE");
+    }
+
+    @Override
     public @Nullable Socket socket(Connection connection) throws ReflectiveOperationException {
         return (Socket) SOCKET.of(STREAM.of(EXECUTOR.of(connection)));
     }

@@ -1,6 +1,7 @@
 package io.reactivelock.sql.internal.pools;
 
 import io.reactivelock.shared.internal.HiddenPart;
+import io.reactivelock.sql.internal.ForeignTransactions;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import java.sql.Connection;
 import java.sql.ResultSet;
@@ -75,6 +76,35 @@ public final class PoolSetUp {
             connection.rollback();
         }
         connection.setNetworkTimeout(Runnable::run, previousTimeout);
+    }
+
+    /**
+     * Ends any transaction that is open on a connection that the lock backend has just borrowed. On PostgreSQL, one
+     * without writes is committed, because it may have set the schema. Any other is rolled back with a warning.
+     */
+    public static void endOpenTransaction(Connection connection) throws SQLException {
+        Connection physical = JdbcConnections.unwrapPhysical(connection);
+        if (!JdbcDrivers.hasOpenTransaction(connection, physical)) {
+            return;
+        }
+        boolean commits = JdbcDrivers.isInPostgresTransaction(physical) && !mayHaveWritten(connection);
+        if (!commits) {
+            ForeignTransactions.warnOfRollback();
+        }
+        try (Statement end = connection.createStatement()) {
+            end.execute(commits ? "COMMIT" : "ROLLBACK");
+        }
+    }
+
+    private static boolean mayHaveWritten(Connection connection) throws SQLException {
+        try {
+            return hasWritten(connection);
+        } catch (SQLException e) {
+            if (UNDEFINED_FUNCTION.equals(e.getSQLState())) {
+                return true;
+            }
+            throw e;
+        }
     }
 
     private static boolean hasWritten(Connection connection) throws SQLException {
