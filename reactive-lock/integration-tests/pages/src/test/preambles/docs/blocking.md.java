@@ -3,6 +3,7 @@ import io.reactivelock.blocking.*;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
+import java.sql.SQLException;
 import javax.sql.DataSource;
 
 abstract class Preamble {

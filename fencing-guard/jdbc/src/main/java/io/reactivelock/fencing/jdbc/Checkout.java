@@ -4,6 +4,8 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.sql.internal.MySqlSessions;
+import io.reactivelock.sql.internal.drivers.JdbcDrivers;
+import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -44,6 +46,11 @@ record Checkout(
         return isPostgres() && new PgDriver(delegate).isInTransaction();
     }
 
+    /** Returns whether the driver reports an open transaction, on any database. */
+    boolean hasOpenTransaction() throws SQLException {
+        return JdbcDrivers.hasOpenTransaction(delegate, JdbcConnections.unwrapPhysical(delegate));
+    }
+
     /**
      * Asks MySQL whether a transaction is open, with a {@code SET TRANSACTION}, which fails inside one. Outside one, a
      * {@code ROLLBACK} follows to undo that setting.
@@ -59,6 +66,17 @@ record Checkout(
                 throw e;
             }
             return true;
+        }
+    }
+
+    /** Rolls back through the driver, or with SQL in auto-commit mode, where JDBC forbids {@code rollback()}. */
+    void rollBack() throws SQLException {
+        if (!delegate.getAutoCommit()) {
+            delegate.rollback();
+            return;
+        }
+        try (Statement rollback = delegate.createStatement()) {
+            rollback.execute("ROLLBACK");
         }
     }
 

@@ -108,6 +108,8 @@ public final class JdbcFencingGuard implements FencingGuard {
      * before the lock. A rejection is an {@link SQLException} whose cause is the {@link FencingException}, except that
      * {@code executeQuery} throws a {@code StaleTokenException} unwrapped.
      *
+     * <p>JTA transactions are not supported under a lease; use {@link #check} for them.
+     *
      * @return the data source for the application; {@code unwrap} reaches the pool
      */
     public DataSource dataSource() {
@@ -223,7 +225,10 @@ public final class JdbcFencingGuard implements FencingGuard {
     /**
      * Checks a token in a transaction that other code has begun and will end. {@link #advance} must have created the
      * fence. The fence stays locked until the transaction ends, and the transaction may write the resource's rows of
-     * enforced tables.
+     * enforced tables. Roll the transaction back if the check fails.
+     *
+     * <p>The check runs on the caller's thread. It is the only way to fence a JTA transaction: pass a connection of the
+     * original pool, which you may close before the commit.
      *
      * @param connection a connection with an open transaction, which no lease fences
      * @param resource the resource to write
@@ -235,9 +240,11 @@ public final class JdbcFencingGuard implements FencingGuard {
         FencedDatabase database = lazyDatabase.of(connection);
         JdbcSession session = JdbcSession.ofCaller(database.pool(), connection);
         try {
-            JdbcCalls.await(database.guard()
+            Mono<Void> check = database.guard()
                     .check(session, resource, token, Thread.currentThread())
-                    .contextWrite(FencedTransaction.reentryContext(ThreadLeases.fencedBy(fence()))));
+                    .contextWrite(FencedTransaction.reentryContext(ThreadLeases.fencedBy(fence())));
+            // A pool under JTA accepts statements only on the transaction's thread.
+            ThreadLeases.shielded(null, () -> JdbcCalls.await(session.sendOnCaller(check)));
         } finally {
             session.retire();
         }

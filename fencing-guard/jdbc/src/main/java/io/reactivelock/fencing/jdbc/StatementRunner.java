@@ -97,7 +97,7 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
                 && checkout.isPostgres()
                 && !checkout.isInPostgresTransaction()
                 && !checkout.tokensToAdvance(leases).isEmpty()) {
-            KnownPools.primeStatementCache(checkout.delegate());
+            JtaErrors.explainRefusal(checkout.delegate(), () -> KnownPools.primeStatementCache(checkout.delegate()));
         }
         return call.run();
     }
@@ -174,6 +174,7 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
         } else if (!transaction.hasTokensOf(leases)) {
             throw FencedTransaction.beganBeforeLock(leases);
         }
+        transactions.requireCommittable(statement);
         transaction.before(leases, statement, isAutoCommit);
         checkout.sessionState().sending(statement);
         if (transaction.protocol().needsStepAfter(statement, isAutoCommit)) {

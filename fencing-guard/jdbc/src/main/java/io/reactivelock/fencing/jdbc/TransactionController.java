@@ -11,11 +11,12 @@ import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import reactor.util.Loggers;
 
 /**
  * Owns the transaction state of one {@link FencedConnection}, and implements {@code commit}, {@code rollback} and
@@ -40,6 +41,16 @@ final class TransactionController {
         OPEN
     }
 
+    /** Who has begun the fenced transaction. */
+    private enum Origin {
+        /** A statement under a lease. It also stands for a transaction that the application has chosen to end. */
+        OWN,
+        /** It was already open, so it may contain other writes. */
+        ADOPTED,
+        /** An earlier borrower has left it open on PostgreSQL in auto-commit mode, where nobody will commit it. */
+        ABANDONED
+    }
+
     /**
      * The first keywords of common statements that are assumed to neither begin nor end a transaction in auto-commit
      * mode.
@@ -51,7 +62,10 @@ final class TransactionController {
     private final Connection delegate;
 
     private @Nullable FencedTransaction current;
-    private boolean hasWritten;
+    private Origin origin = Origin.OWN;
+
+    /** The strongest effect of the fenced transaction's statements. */
+    private StatementKind strongest = StatementKind.SETTING;
 
     /** The application's auto-commit mode while the guard has turned the driver's off. A guard thread may set it. */
     private volatile @Nullable Boolean savedAutoCommit;
@@ -105,7 +119,7 @@ final class TransactionController {
         }
         FencedTransaction next = new FencedTransaction(this, checkout, leases);
         next.protocol().requireCheckable(statement, isAutoCommit);
-        attach(next);
+        attach(next, joins ? Origin.ADOPTED : findOrigin(isOpenOnServer, isAutoCommit && statement.isPlain()));
         if (isOpenOnServer || joins) {
             unfenced = Unfenced.NONE;
             next.adopt(unfencedSince);
@@ -121,6 +135,33 @@ final class TransactionController {
                     && !(checkout.isPostgres() && (isReadOnly || statement.has(StatementKind.MODE))));
         }
         return next;
+    }
+
+    /** Finds out who has begun the transaction. A plain read in auto-commit mode ends none, so MySQL is not asked. */
+    private Origin findOrigin(boolean isOpenOnPostgres, boolean isPlainRead) throws SQLException {
+        if (isOpenOnPostgres) {
+            return delegate.getAutoCommit() && !checkout.sessionState().isExposed() ? Origin.ABANDONED : Origin.ADOPTED;
+        }
+        return !checkout.isPostgres() && !isPlainRead && checkout.hasOpenTransaction() ? Origin.ADOPTED : Origin.OWN;
+    }
+
+    boolean isAdopted() {
+        return origin != Origin.OWN;
+    }
+
+    /** Rejects a write in auto-commit mode that would report success, and be rolled back when the connection closes. */
+    void requireCommittable(UserStatement statement) throws SQLException {
+        if (origin != Origin.ABANDONED) {
+            return;
+        }
+        if (statement.has(StatementKind.BEGIN) || statement.ends() || !delegate.getAutoCommit()) {
+            origin = Origin.ADOPTED;
+        } else if (statement.mayWrite()) {
+            throw FencedTransaction.rejection(
+                    Objects.requireNonNull(current).leases(),
+                    "an earlier borrower has left a transaction open on this connection, so the write would never"
+                            + " commit; end each transaction before you close its connection");
+        }
     }
 
     /**
@@ -144,14 +185,15 @@ final class TransactionController {
         }
         ConnectionLeases.requireHeld(leases);
         checkout.readOnly().ensurePrimary();
-        FencedTransaction advance = attach(new FencedTransaction(this, checkout, leases));
+        FencedTransaction advance = attach(new FencedTransaction(this, checkout, leases), Origin.OWN);
         advance.open(false);
         advance.finish();
         return advance;
     }
 
-    private FencedTransaction attach(FencedTransaction next) {
-        hasWritten = false;
+    private FencedTransaction attach(FencedTransaction next, Origin begunBy) {
+        origin = begunBy;
+        strongest = StatementKind.SETTING;
         savedAutoCommit = null;
         current = next;
         return next;
@@ -160,17 +202,38 @@ final class TransactionController {
     /** Forgets the fenced transaction. Returns the auto-commit mode to restore, or null if the driver still has it. */
     @Nullable
     Boolean detach() {
+        if (isAdopted()) {
+            warnOfForeignRollback();
+        }
+        origin = Origin.OWN;
         current = null;
         return savedAutoCommit;
     }
 
+    private static void warnOfForeignRollback() {
+        Loggers.getLogger(JdbcFencingGuard.class)
+                .warn("A lock holder's connection had an open transaction, which is now rolled back. The guard did"
+                        + " not begin that transaction, and any write in it is lost");
+    }
+
     void recordStatement(UserStatement statement) {
-        hasWritten |= statement.weight().compareTo(StatementKind.WRITE) >= 0;
+        if (statement.weight().compareTo(strongest) > 0) {
+            strongest = statement.weight();
+        }
+        if (statement.has(StatementKind.ROLLBACK)) {
+            recordOwnEnd();
+        }
+    }
+
+    /** Records that the transaction ends as the application wants, so that {@link #detach} has no reason to warn. */
+    void recordOwnEnd() {
+        origin = Origin.OWN;
     }
 
     /** Tells the leases that a write was committed under them, if the fenced transaction had one. */
     void recordCommit(List<BoundLease> leases) {
-        if (hasWritten) {
+        recordOwnEnd();
+        if (strongest.compareTo(StatementKind.WRITE) >= 0) {
             leases.forEach(BoundLease::committed);
         }
     }
@@ -189,6 +252,7 @@ final class TransactionController {
     /** Ends the fenced transaction if PostgreSQL already has, as after a rollback through an unwrapped connection. */
     void syncWithDriver() throws SQLException {
         if (current != null && checkout.isPostgres() && !delegate.isClosed() && !checkout.isInPostgresTransaction()) {
+            recordOwnEnd();
             current.rollBack();
         }
     }
@@ -305,6 +369,7 @@ final class TransactionController {
             delegate.rollback();
             unfenced = Unfenced.NONE;
         } else {
+            recordOwnEnd();
             current.rollBack();
         }
     }
@@ -320,8 +385,8 @@ final class TransactionController {
      */
     private boolean commitWithCheck() throws SQLException {
         if (current == null && hasUncheckedTransaction() && !(checkout.isPostgres() && delegate.getAutoCommit())) {
-            attach(new FencedTransaction(this, checkout, checkout.leases().current()))
-                    .adopt(unfencedSince);
+            attach(new FencedTransaction(this, checkout, checkout.leases().current()), Origin.ADOPTED)
+                    .adoptForCommit(unfencedSince);
         }
         if (current == null) {
             return false;
@@ -338,13 +403,12 @@ final class TransactionController {
      */
     void beforeClose() throws SQLException {
         if (current != null) {
-            current.protocol().warnOfOpenWrites();
-            current.rollBack();
+            current.close(strongest);
         } else if (hasUncheckedTransaction()) {
-            if (checkout.isPostgres() || hasUnfencedTransaction()) {
+            if (hasUnfencedTransaction() || checkout.hasOpenTransaction()) {
                 ApplicationTransaction.warnOfRollbackAtClose("transaction from before the lock, or of the driver");
             }
-            rollBackUnfenced();
+            JtaErrors.explainRefusal(delegate, this::rollBackUnfenced);
         }
         // Some pools do not reset auto-commit, so their next borrower's writes would never commit.
         if (restoresAutoCommitOnClose && !isEvicted && !delegate.isClosed()) {
@@ -354,19 +418,19 @@ final class TransactionController {
         // The next borrower would get the holder's schema, role, settings or locks.
         if (evictsOnClose && !isEvicted && !delegate.isClosed()) {
             isEvicted = true;
-            JdbcConnections.evict(checkout.lazyDatabase().source(), delegate, JdbcConnections.unwrapPhysical(delegate));
+            Connection physical = JdbcConnections.unwrapPhysical(delegate);
+            try {
+                if (checkout.hasOpenTransaction()) {
+                    warnOfForeignRollback();
+                }
+            } finally {
+                JdbcConnections.evict(checkout.lazyDatabase().source(), delegate, physical);
+            }
         }
     }
 
-    /** Rolls back through the driver, or with SQL in auto-commit mode, where JDBC forbids {@code rollback()}. */
     private void rollBackUnfenced() throws SQLException {
         unfenced = Unfenced.NONE;
-        if (!delegate.getAutoCommit()) {
-            delegate.rollback();
-            return;
-        }
-        try (Statement rollback = delegate.createStatement()) {
-            rollback.execute("ROLLBACK");
-        }
+        checkout.rollBack();
     }
 }

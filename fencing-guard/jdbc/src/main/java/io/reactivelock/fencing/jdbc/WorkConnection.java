@@ -45,6 +45,12 @@ final class WorkConnection extends ConnectionProxy {
         try (StatementCanceller canceller = StatementCanceller.of(leases, session, running)) {
             return ThreadLeases.<@Nullable Object, SQLException>shielded(
                     canceller, () -> session.<@Nullable Object>locked(admitted));
+        } catch (SQLException e) {
+            if (e.getSQLState() == null && !delegate.isClosed()) {
+                // On a thread with a JTA transaction, Agroal refuses every call of a connection that is not enlisted.
+                JtaErrors.explainRefusal(delegate, delegate::getAutoCommit);
+            }
+            throw e;
         }
     }
 

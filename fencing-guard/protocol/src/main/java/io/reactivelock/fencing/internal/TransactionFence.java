@@ -132,4 +132,12 @@ public interface TransactionFence {
 
     /** Rolls back, and restores the session. */
     Mono<Void> rollBack(Mono<Void> driverCall);
+
+    /**
+     * Restores the session but keeps its transaction open, for a JTA transaction manager to end. The default does
+     * nothing, which suits an entry that ends with its transaction.
+     */
+    default Mono<Void> leaveOpen() {
+        return Mono.empty();
+    }
 }

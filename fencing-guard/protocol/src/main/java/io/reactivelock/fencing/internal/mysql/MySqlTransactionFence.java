@@ -8,6 +8,7 @@ import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.TransactionFence;
 import io.reactivelock.fencing.internal.mysql.MySqlLeaseChecker.OpenTransaction;
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
@@ -16,6 +17,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -495,6 +497,24 @@ final class MySqlTransactionFence implements TransactionFence {
     private Mono<Void> leave() {
         return (entry == Entry.OUTSIDE ? Mono.empty() : monitored.send("CALL fencing_guard_leave()"))
                 .doOnSuccess(open -> resetState())
+                .then();
+    }
+
+    /** Releases the named locks and clears the variables as {@code fencing_guard_leave} does, without its rollback. */
+    @Override
+    public Mono<Void> leaveOpen() {
+        if (entry == Entry.OUTSIDE) {
+            return Mono.empty();
+        }
+        return monitored
+                .row(Sql.of("SELECT @fencing_guard_entries"))
+                .map(names -> (int) names.text().chars().filter(c -> c == ',').count())
+                .flatMapMany(count -> Flux.range(1, count))
+                .concatMap(position -> monitored.send("DO RELEASE_LOCK(SUBSTRING_INDEX("
+                        + "SUBSTRING_INDEX(@fencing_guard_entries, ',', " + position + "), ',', -1))"))
+                .then(monitored.send("SET @fencing_guard_entries = NULL, @fencing_guard_marks = NULL,"
+                        + " @fencing_guard_check = NULL, @fencing_guard_resumes = NULL"))
+                .doOnSuccess(left -> resetState())
                 .then();
     }
 
