@@ -4,6 +4,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.fencing.internal.turns.CancelledWork;
 import io.reactivelock.fencing.internal.turns.RolledBackWrites;
+import io.reactivelock.shared.internal.RefusableLease;
 import java.util.Objects;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -50,6 +51,11 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
         return lease.hasAdvanced(guard.fence())
                 ? Mono.empty()
                 : guard.advance(lease.name(), lease.token())
+                        .doOnError(e -> {
+                            if (lease instanceof RefusableLease unused) {
+                                unused.dropMinimumHold();
+                            }
+                        })
                         // a re-entry cannot get another token
                         .onErrorMap(e -> !(lease.isReentry() && e instanceof StaleTokenException), grant::advanceFailed)
                         .then(lease.failIfLost());

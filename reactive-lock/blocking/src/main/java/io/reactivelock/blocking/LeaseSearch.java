@@ -89,12 +89,13 @@ final class LeaseSearch {
                     .onErrorMap(FencingGuardException.class, grant::advanceFailed)
                     .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
                     // The next try would find this lease still in its way.
-                    .onErrorResume(StaleTokenException.class, stale -> {
-                        if (lease instanceof RefusableLease refused) {
-                            refused.dropMinimumHold();
+                    .doOnError(e -> {
+                        if (lease instanceof RefusableLease unused) {
+                            unused.dropMinimumHold();
                         }
-                        return lease.release().then(Mono.error(stale));
-                    }));
+                    })
+                    .onErrorResume(
+                            StaleTokenException.class, stale -> lease.release().then(Mono.error(stale))));
             advanced = true;
         } finally {
             if (!advanced) {
