@@ -142,6 +142,11 @@ final class RevokeCommand implements Command {
         terminal.err().println();
         boolean finished = source.hasFinished(target.hold).blockOptional().orElseThrow();
         terminal.err().println(finished ? FINISHED : plan(fenced, arguments, target.hold));
+        if (!finished && !fenced && source.hasGuard()) {
+            terminal.err()
+                    .println("If its first guarded write is still running, the revocation waits for it, and then"
+                            + " continues as with a fence.");
+        }
         terminal.err().print("Revoke the lock of " + text.holderOf(target.hold) + "? [y/N] ");
         terminal.err().flush();
 

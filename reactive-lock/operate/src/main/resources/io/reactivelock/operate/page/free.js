@@ -50,7 +50,10 @@ function plan({lock, hold, fence, finished}) {
   }
   const cause = lock.kind === 'permits' ? 'Permits have no fence'
     : fence.state === 'none' ? 'This name has no fence' : 'This page has no guard';
-  const unfenced = `${cause}, so the holder can go on writing until it notices.`;
+  const firstWrite = lock.kind !== 'permits' && fence.state === 'none'
+    ? ' If its first guarded write is still running, the revocation waits for it, and then continues as with a fence.'
+    : '';
+  const unfenced = `${cause}, so the holder can go on writing until it notices.${firstWrite}`;
   return release() === 'now'
     ? {warning: `${unfenced} ${overlap}`, steps: [takeOver, handOn]}
     : {warning: unfenced, steps: [takeOver, [wait], handOn]};
