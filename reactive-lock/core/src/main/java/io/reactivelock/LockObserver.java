@@ -1,8 +1,10 @@
 package io.reactivelock;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
@@ -78,6 +80,37 @@ public interface LockObserver {
     record RenewalRound(int leases, int renewed, int lost, int failed, Duration took) {}
 
     /**
+     * A job of {@code LockedJob.every} or {@code oncePerPeriod}. Its times cover all instances if the store has notes. The
+     * methods do not block: they return what this instance knows, and refresh that in the background at most every ten
+     * seconds. Both times are empty until they are known, and after the schedule has ended.
+     */
+    interface ObservedJob {
+        /** {@return the job's lock name} */
+        String name();
+
+        /** {@return the group under which the job's lock is counted} */
+        String group();
+
+        /** {@return when the last successful run ended} */
+        Optional<Instant> lastSuccess();
+
+        /** {@return when the first run after the last success is due} It stays in the past until a run succeeds. */
+        Optional<Instant> due();
+    }
+
+    /** The outcome of one trigger of a job, on this instance. */
+    enum JobOutcome {
+        /** The work completed. */
+        SUCCEEDED,
+        /** The work failed, was cancelled, or lost its lease. */
+        FAILED,
+        /** The work was not needed or not allowed, for example because the period had run or the lock was held. */
+        SKIPPED,
+        /** The trigger failed or was cancelled before the work started. Another instance may have run the job. */
+        MISSED
+    }
+
+    /**
      * Called when an acquire is subscribed to.
      *
      * @param acquire the acquire
@@ -144,6 +177,21 @@ public interface LockObserver {
     default void renewalRound(RenewalRound round) {}
 
     /**
+     * Called when a job's schedule starts, even if the job is then never triggered.
+     *
+     * @param job the job
+     */
+    default void jobScheduled(ObservedJob job) {}
+
+    /**
+     * Called once for each trigger of a job, when its outcome is known.
+     *
+     * @param job the job
+     * @param outcome the outcome
+     */
+    default void jobEnded(ObservedJob job, JobOutcome outcome) {}
+
+    /**
      * Combines observers. Each event reaches all of them in the given order, even if one throws. The combination throws
      * afterwards, and the client logs that exception. Several exceptions become suppressed exceptions of a new one.
      *
@@ -199,6 +247,16 @@ public interface LockObserver {
             @Override
             public void renewalRound(RenewalRound round) {
                 callEach(observers, observer -> observer.renewalRound(round));
+            }
+
+            @Override
+            public void jobScheduled(ObservedJob job) {
+                callEach(observers, observer -> observer.jobScheduled(job));
+            }
+
+            @Override
+            public void jobEnded(ObservedJob job, JobOutcome outcome) {
+                callEach(observers, observer -> observer.jobEnded(job, outcome));
             }
         };
     }

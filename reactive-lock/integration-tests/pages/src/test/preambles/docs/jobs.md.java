@@ -1,6 +1,7 @@
 import io.r2dbc.spi.Connection;
 import io.reactivelock.*;
 import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.recipes.*;
@@ -15,6 +16,7 @@ import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.retry.Retry;
 
 abstract class Preamble {
     LockClient locks;

@@ -6,6 +6,7 @@ import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockOperations;
+import io.reactivelock.recipes.JobRun;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedWaiter;
@@ -77,6 +78,23 @@ final class LockText {
                 ? "none"
                 : fence.value() + (fence.holder().equals(FencingGuard.NOBODY) ? ", revoked" : "");
         return field("fence", state + " (" + Terminal.safe(resource) + ")");
+    }
+
+    static List<String> runLines(JobRun run) {
+        String end = run.duration() == null ? " (still running, or killed)" : " after " + time(run.duration());
+        return List.of(
+                field("last run", run.outcome() + end),
+                field("  started", run.started().toString()),
+                field("  on", Terminal.safe(run.instance())));
+    }
+
+    static Map<String, @Nullable Object> runFields(JobRun run) {
+        Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+        fields.put("instance", run.instance());
+        fields.put("started", run.started());
+        fields.put("outcome", run.outcome());
+        fields.put("durationMillis", millis(run.duration()));
+        return fields;
     }
 
     /** Returns the fields for JSON. Tokens are strings, because many parsers round numbers above 2^53. */

@@ -1,16 +1,22 @@
 package io.reactivelock.command;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LockRequest;
 import io.reactivelock.command.terminal.CommandFailure;
 import io.reactivelock.command.terminal.ExitCode;
 import io.reactivelock.command.terminal.JsonLines;
 import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.LockOperations;
+import io.reactivelock.recipes.JobRun;
+import io.reactivelock.recipes.internal.LastRun;
+import io.reactivelock.spi.ListedLock;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
-/** Shows the holders, the waiters and the fence of one name. */
+/** Shows the holders, the waiters and the fence of one name, and the last run if it is a job. */
 final class ShowCommand implements Command {
     @Override
     public String name() {
@@ -24,7 +30,7 @@ final class ShowCommand implements Command {
 
     @Override
     public String summary() {
-        return "shows the holder, lease, token, fence and waiters of a lock";
+        return "shows the holder, lease, token, fence, waiters and last run of a lock";
     }
 
     @Override
@@ -38,23 +44,41 @@ final class ShowCommand implements Command {
         LockOperations operations = stores.operations();
         LockText text = new LockText(operations);
         boolean held = false;
-        for (FoundLock found : FoundLock.named(operations, name).toIterable()) {
+        List<FoundLock> entries = FoundLock.named(operations, name).toStream().toList();
+        Optional<JobRun> lastRun = lastRun(name, stores, terminal);
+        if (entries.isEmpty() && lastRun.isPresent()) {
+            entries = List.of(new FoundLock(operations, false, new ListedLock(name, 1, List.of(), 0, List.of())));
+        }
+        for (FoundLock found : entries) {
             held |= !found.lock().holds().isEmpty();
             FencingToken fence = found.source().fence(name).block();
             if (arguments.has(Main.JSON)) {
                 Map<String, @Nullable Object> fields = text.fields(found);
                 fields.put("fence", fence == null ? null : Long.toString(fence.value()));
+                lastRun.ifPresent(run -> fields.put("lastRun", LockText.runFields(run)));
                 JsonLines.print(terminal.out(), fields);
             } else {
                 text.details(found).forEach(terminal.out()::println);
                 if (found.source().hasGuard()) {
                     terminal.out().println(LockText.fenceLine(name, fence));
                 }
+                lastRun.map(LockText::runLines).ifPresent(lines -> lines.forEach(terminal.out()::println));
             }
         }
         if (!held) {
             throw new CommandFailure(ExitCode.NO, "lock '" + name + "' is not held");
         }
         return ExitCode.OK;
+    }
+
+    /** An operator may be allowed to read locks but not notes, so a failure does not end the command. */
+    private static Optional<JobRun> lastRun(String name, Stores stores, Terminal terminal) {
+        return Mono.justOrEmpty(stores.backend().notes())
+                .flatMap(notes -> notes.read(name))
+                .timeout(LockRequest.of(name).waitTime())
+                .mapNotNull(LastRun::parse)
+                .doOnError(e -> terminal.say("the last run is unknown: " + stores.describe(e)))
+                .onErrorComplete()
+                .blockOptional();
     }
 }

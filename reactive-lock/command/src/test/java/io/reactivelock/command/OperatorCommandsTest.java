@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lettuce.core.RedisClient;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.Permits;
 import io.reactivelock.command.terminal.ExitCode;
 import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.redis.RedisFencingGuard;
+import io.reactivelock.recipes.LockedJob;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
@@ -39,6 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 
 /** The commands ls, show, watch, revoke and serve, in this JVM and on a real Redis. */
 @Tag("full")
@@ -123,6 +127,26 @@ class OperatorCommandsTest {
         assertThat(show.code()).isZero();
         assertThat(show.out())
                 .contains("holder   " + token.holder(), "token    " + token.value(), "fence      " + token.value());
+    }
+
+    @Test
+    @DisplayName("I15: show prints a job's last run, also if its lock is free")
+    void showPrintsTheLastRunOfAJob() {
+        LockClient locks = LockClient.create(RedisLockBackend.create(client));
+        LockedJob job = LockedJob.create(locks, LockRequest.of(name).waitTime(PATIENCE), "pod\u001b3");
+        job.skipIfHeld(lease -> Mono.error(new IllegalStateException("as planned")))
+                .onErrorComplete()
+                .block(PATIENCE);
+        String started = job.lastRun().block(PATIENCE).started().toString();
+        locks.close().block(PATIENCE);
+
+        Call show = new Call("", "show", name);
+        assertThat(show.code()).isEqualTo(ExitCode.NO);
+        assertThat(show.out()).contains("last run   FAILED after", started, "pod\\u{001b}3");
+        take(name, LONG);
+        Call json = new Call("", "show", "--json", name);
+        assertThat(json.code()).isZero();
+        assertThat(json.out()).contains("\"started\":\"" + started + "\",\"outcome\":\"FAILED\"");
     }
 
     @Test

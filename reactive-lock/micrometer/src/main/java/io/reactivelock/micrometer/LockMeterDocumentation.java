@@ -3,6 +3,7 @@ package io.reactivelock.micrometer;
 import io.micrometer.common.docs.KeyName;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.docs.MeterDocumentation;
+import org.jspecify.annotations.Nullable;
 
 /** The meters of {@link LockMetrics} and {@link FencingGuardMetrics}, with their tags. */
 public enum LockMeterDocumentation implements MeterDocumentation {
@@ -56,7 +57,20 @@ public enum LockMeterDocumentation implements MeterDocumentation {
             "fencing.guard.sessions.ended",
             Meter.Type.COUNTER,
             "Database sessions of earlier holders ended",
-            MeterTag.RESOURCE);
+            MeterTag.RESOURCE),
+
+    /** Triggers of a scheduled job on this instance, by outcome. */
+    JOB_RUNS("reactive.lock.job.runs", Meter.Type.COUNTER, "Triggers of a job", MeterTag.NAME, MeterTag.OUTCOME),
+
+    /** The end of a job's last successful run on any instance, in seconds since the epoch. */
+    JOB_LAST_SUCCESS("reactive.lock.job.last.success", Meter.Type.GAUGE, "Time of a job's last success", MeterTag.NAME),
+
+    /** When the first run after a job's last success is due, in seconds since the epoch. */
+    JOB_DUE(
+            "reactive.lock.job.due",
+            Meter.Type.GAUGE,
+            "Time at which a job is due after its last success",
+            MeterTag.NAME);
 
     private final String name;
     private final Meter.Type type;
@@ -87,6 +101,11 @@ public enum LockMeterDocumentation implements MeterDocumentation {
         return tags.clone();
     }
 
+    @Override
+    public @Nullable String getBaseUnit() {
+        return this == JOB_LAST_SUCCESS || this == JOB_DUE ? "seconds" : null;
+    }
+
     String description() {
         return description;
     }
@@ -101,7 +120,8 @@ public enum LockMeterDocumentation implements MeterDocumentation {
          * The outcome. For an acquire: {@code acquired}, {@code timeout}, {@code busy}, {@code error} or
          * {@code cancelled}. For a hold: {@code released}, {@code lost} or {@code dropped}. For a renewal:
          * {@code renewed}, {@code lost} or {@code failed}. For a request:
-         * {@code FencingGuardObserver.RequestOutcome} in lower case.
+         * {@code FencingGuardObserver.RequestOutcome} in lower case. For a job: {@code LockObserver.JobOutcome} in lower
+         * case.
          */
         OUTCOME("outcome"),
         /** The reason of a loss, in lower case: {@code LeaseLoss.Reason}. */
@@ -112,7 +132,10 @@ public enum LockMeterDocumentation implements MeterDocumentation {
          */
         KIND("kind"),
         /** The scope of the keys of idempotent requests. */
-        CONSUMER("consumer");
+        CONSUMER("consumer"),
+
+        /** The lock name of a scheduled job. */
+        NAME("name");
 
         private final String key;
 

@@ -6,6 +6,7 @@ import io.micrometer.core.instrument.Timer;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockObserver;
+import io.reactivelock.LockObserver.JobOutcome;
 import io.reactivelock.LockRequest;
 import java.time.Duration;
 import java.util.Map;
@@ -30,6 +31,8 @@ public final class LockMetrics implements LockObserver {
     private final BinaryOperator<String> tagValue;
 
     private final Map<String, LockMeters> byTag = new ConcurrentHashMap<>();
+    private final Map<String, JobMeters> jobs = new ConcurrentHashMap<>();
+    private final GroupLimit jobNames = new GroupLimit();
     private final Counter renewed;
     private final Counter renewalsLost;
     private final Counter renewalsFailed;
@@ -130,5 +133,19 @@ public final class LockMetrics implements LockObserver {
         renewalsLost.increment(round.lost());
         renewalsFailed.increment(round.failed());
         renewalRound.record(round.took());
+    }
+
+    @Override
+    public void jobScheduled(ObservedJob job) {
+        ofJob(job).follow(job);
+    }
+
+    @Override
+    public void jobEnded(ObservedJob job, JobOutcome outcome) {
+        ofJob(job).ended(outcome);
+    }
+
+    private JobMeters ofJob(ObservedJob job) {
+        return jobs.computeIfAbsent(jobNames.tag(job.name()), name -> new JobMeters(meters, name));
     }
 }

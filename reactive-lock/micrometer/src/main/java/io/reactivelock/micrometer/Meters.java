@@ -28,6 +28,7 @@ record Meters(MeterRegistry registry) {
 
     void gauge(LockMeterDocumentation meter, Supplier<Number> value, String... values) {
         Gauge.builder(meter.getName(), value)
+                .baseUnit(meter.getBaseUnit())
                 .description(meter.description())
                 .tags(tags(meter, values))
                 .register(registry);

@@ -9,8 +9,10 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.recipes.LockedJob;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
+import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Triggers events of a lock and a guard, so that all meters are registered. */
@@ -23,6 +25,9 @@ final class EveryEvent {
         LockClient locks = LockClient.create(
                 backend, LockClientOptions.defaults().scheduler(time).observer(LockMetrics.create(registry)));
         locks.acquire(LockRequest.of("order:1")).subscribe();
+        LockedJob.create(locks, LockRequest.of("job:report"), "pod")
+                .every(Duration.ofHours(1), lease -> Mono.empty())
+                .subscribe();
         time.advanceTime();
         time.dispose();
 

@@ -45,7 +45,7 @@ class LockMeterDocumentationTest {
         for (Meter meter : registry.getMeters()) {
             for (Tag tag : meter.getId().getTags()) {
                 // these tags have one value per group, so the page cannot list their values
-                if (!Set.of("lock", "resource", "consumer").contains(tag.getKey())) {
+                if (!Set.of("lock", "resource", "consumer", "name").contains(tag.getKey())) {
                     values.computeIfAbsent(meter.getId().getName() + " " + tag.getKey(), unseen -> new TreeSet<>())
                             .add(tag.getValue());
                 }

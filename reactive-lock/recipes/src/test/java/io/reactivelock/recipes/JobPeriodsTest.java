@@ -3,6 +3,8 @@ package io.reactivelock.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
@@ -159,12 +161,12 @@ class JobPeriodsTest {
         Instance instance = new Instance();
         instance.start(HOUR);
         instance.reads = read -> Mono.error(new IllegalStateException("as planned"));
-        advanceToMinute(61);
+        advanceToMinute(62);
         instance.reads = UnaryOperator.identity();
         instance.writes = write -> write.then(Mono.never());
-        advanceToMinute(121);
+        advanceToMinute(122);
         instance.writes = write -> Mono.just(false);
-        advanceToMinute(181);
+        advanceToMinute(182);
         instance.writes = UnaryOperator.identity();
         advanceToMinute(241);
 
@@ -239,5 +241,70 @@ class JobPeriodsTest {
         assertThat(runs.stream().map(minute -> minute / interval.toMinutes()).toList())
                 .hasSizeGreaterThanOrEqualTo(4 * 365)
                 .isEqualTo(LongStream.rangeClosed(1, runs.size()).boxed().toList());
+    }
+
+    private static <T> Mono<T> failure(Kind kind) {
+        return Mono.error(new LockBackendException("report", kind, "as planned", null));
+    }
+
+    @Test
+    @DisplayName("I11: a run on another schedule is no reason to catch up")
+    void doesNotCatchUpAfterAChangeOfTheSchedule() {
+        Disposable before = new Instance().start(Duration.ofMinutes(50));
+        advanceToMinute(70);
+        before.dispose();
+        new Instance().startWithCatchUp(HOUR);
+        advanceToMinute(130);
+
+        assertThat(runs).containsExactly(50L, 120L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @DisplayName("I11: without the table or a privilege for notes, the minimum hold separates the runs")
+    void runsWithoutARecordIfNotesAreDenied(boolean mayRead) {
+        Instance late = new Instance();
+        for (Instance instance : List.of(new Instance(), new Instance(), late)) {
+            instance.reads = read -> mayRead ? read : failure(Kind.PERMANENT);
+            instance.writes = write -> failure(Kind.PERMANENT);
+            instance.start(HOUR);
+        }
+        late.threads.pause();
+        advanceToMinute(70);
+        late.threads.resume();
+        advanceToMinute(130);
+
+        assertThat(runs).containsExactly(60L, 120L);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @DisplayName("I11: a delayed record does not win back a period that another instance has run")
+    void doesNotResumeAPeriodThatAnotherInstanceHasRun(boolean otherWritesItsLastRun) {
+        Instance slow = new Instance();
+        List<Mono<Boolean>> delayed = new ArrayList<>();
+        slow.writes = write -> {
+            delayed.add(write);
+            slow.threads.pause();
+            return Mono.never();
+        };
+        slow.threads.skew(Duration.ofSeconds(otherWritesItsLastRun ? 20 : 0)); // defeats the comparison of times
+        slow.start(HOUR);
+        Instance successor = paused(HOUR);
+        time.advanceTimeBy(HOUR.plusSeconds(otherWritesItsLastRun ? 15 : 35));
+        if (otherWritesItsLastRun) {
+            successor.threads.resume();
+        } else {
+            successor
+                    .write("reactive-lock:period:report", HOUR.toMillis(), "1970-01-01T01:00:00Z", HOUR)
+                    .then(successor.run())
+                    .subscribe();
+        }
+        assertThat(delayed.get(0).block(Duration.ZERO)).isTrue();
+        slow.writes = UnaryOperator.identity();
+        slow.threads.resume();
+        advanceToMinute(70);
+
+        assertThat(runs).containsExactly(60L);
     }
 }

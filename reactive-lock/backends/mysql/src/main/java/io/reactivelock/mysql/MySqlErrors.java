@@ -106,7 +106,9 @@ final class MySqlErrors {
 
     private static String remedy(Throwable error) {
         if (MySqlFailure.isMissingObject(error)) {
-            return "the lock tables or procedures are missing; run createSchema() or reactive_lock.sql";
+            return String.valueOf(error.getMessage()).contains("reactive_lock_note")
+                    ? "the table or procedures for notes are missing; run createSchema() or reactive_lock_notes.sql"
+                    : "the lock tables or procedures are missing; run createSchema() or reactive_lock.sql";
         }
         if (MySqlFailure.isDenied(error)) {
             return "the MySQL user lacks a privilege; grant SELECT, INSERT, UPDATE, DELETE and EXECUTE on the database,"

@@ -77,10 +77,12 @@ class HouseRulesTest {
     /**
      * Test kits may wait, and so may the start of an application, like Boot's own initializers.
      * The interfaces of ShedLock and Spring Integration block, so their adapters wait in one class.
+     * Actuator calls an endpoint on a thread that may block.
      */
     private static final JavaClasses NON_BLOCKING =
             ALL.that(not(resideInAnyPackage(TEST_KIT, TEST_SERVERS, "io.reactivelock.spring.test"))
                     .and(not(simpleName("StartUp")))
+                    .and(not(simpleName("JobReport")))
                     .and(not(simpleName("BlockingCalls"))));
 
     private static JavaClasses in(String... packages) {

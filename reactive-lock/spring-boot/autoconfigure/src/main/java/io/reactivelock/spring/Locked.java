@@ -183,8 +183,12 @@ public @interface Locked {
      *
      * <p>A period lasts from one {@code cron} time to the next, or from one multiple of the {@code fixedRate} since the
      * epoch to the next. The first call in a period records it in the lock store, and then runs. Other calls are skipped
-     * as with {@link OnBusy#SKIP}, including direct calls and retries of a failed run. A call fails if the record cannot
-     * be read or written. If the cron expression is {@code "-"}, every call that gets the lock runs.
+     * as with {@link OnBusy#SKIP}, including direct calls and retries of a failed run. If the cron expression is
+     * {@code "-"}, every call that gets the lock runs.
+     *
+     * <p>If the lock store or the guard fails before the method starts, the call retries for the wait time plus twice the
+     * lease time, or for half of {@link #holdAtLeast} if that is set. It fails then, at the end of its period, or at
+     * shutdown. A blocking call keeps its thread meanwhile.
      *
      * <p>A call shortly before a cron time counts as an early trigger, and waits for that time. The margin is five
      * seconds or a tenth of the period, whichever is shorter.
@@ -198,7 +202,8 @@ public @interface Locked {
 
     /**
      * Runs a {@link #oncePerPeriod} method of a singleton bean at startup if the current period has not run. It runs
-     * once, however many periods were missed. A job that has never run waits for its first trigger.
+     * once, however many periods were missed. A job that has never run, or whose last run is not on the current
+     * schedule, waits for its next trigger. Catch-up does not wait for an {@code ApplicationRunner}.
      *
      * @return whether to make up for a missed period
      */

@@ -24,7 +24,7 @@ import reactor.core.scheduler.Schedulers;
  * of leases, the number of waiters and {@link #MAX_GROUPS}.
  */
 final class LockActivity implements LockObserver {
-    /** Limit for applications that derive groups from lock names. Further groups are ignored. */
+    /** Limit for applications that derive groups from lock names. Further groups and jobs are ignored. */
     static final int MAX_GROUPS = 1_000;
 
     private final Scheduler clock;
@@ -35,6 +35,8 @@ final class LockActivity implements LockObserver {
     private final Map<String, Integer> waiting = new ConcurrentHashMap<>();
     private final AtomicLong waitingCount = new AtomicLong();
     private final Map<String, GroupActivity> groups = new ConcurrentHashMap<>();
+
+    private final Map<String, ObservedJob> jobs = new ConcurrentHashMap<>();
 
     /** A held lease and its age. */
     record HeldLease(Lease lease, Duration heldFor) {}
@@ -91,6 +93,20 @@ final class LockActivity implements LockObserver {
                 .sorted(Map.Entry.comparingByKey())
                 .map(each -> each.getValue().summary(each.getKey()))
                 .toList();
+    }
+
+    /** {@return the scheduled jobs, sorted by name} */
+    List<ObservedJob> jobs() {
+        return jobs.values().stream()
+                .sorted(Comparator.comparing(ObservedJob::name))
+                .toList();
+    }
+
+    @Override
+    public void jobScheduled(ObservedJob job) {
+        if (jobs.size() < MAX_GROUPS) {
+            jobs.put(job.name(), job);
+        }
     }
 
     int heldCount() {
@@ -161,7 +177,7 @@ final class LockActivity implements LockObserver {
         return Instant.ofEpochMilli(clock.now(TimeUnit.MILLISECONDS));
     }
 
-    /** Statistics of one lock group. For a job, they show its runs and skips here, and the time of the last run. */
+    /** Statistics of one lock group. */
     private static final class GroupActivity {
         /** All fields are guarded by {@code this}. */
         private long acquired;

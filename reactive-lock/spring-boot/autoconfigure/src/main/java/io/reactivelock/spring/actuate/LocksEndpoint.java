@@ -1,13 +1,17 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.LockObserver;
 import io.reactivelock.spring.actuate.LockActivity.GroupSummary;
 import io.reactivelock.spring.actuate.LockActivity.HeldLease;
 import io.reactivelock.spring.actuate.LockActivity.WaitedFor;
 import io.reactivelock.spring.internal.pools.PoolReport;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +30,7 @@ import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
 import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExtension;
 
 /**
- * Actuator endpoint that shows the leases and waiters of this process, without querying the backend. A browser gets
+ * Actuator endpoint that shows the leases and waiters of this process, and the last runs of its jobs. A browser gets
  * {@link LocksPage} instead, which shows the locks of all processes and can revoke one behind a fence.
  */
 @Endpoint(id = "locks")
@@ -62,6 +66,7 @@ final class LocksEndpoint {
             List<LeaseDescriptor> locks,
             List<WaitingDescriptor> waiting,
             List<GroupSummary> groups,
+            List<JobDescriptor> jobs,
             int maxWaiters,
             List<PoolReport.Line> pools,
             List<PoolReport.UnfencedMethod> unfencedMethods)
@@ -73,6 +78,20 @@ final class LocksEndpoint {
     /** A held lease. */
     record LeaseDescriptor(
             String name, String group, long token, String holder, Duration heldFor, Duration remaining) {}
+
+    /** A scheduled job. Its last run is null if it has none, or if the store has not answered. */
+    record JobDescriptor(
+            String name,
+            String group,
+            boolean lastRunKnown,
+            @Nullable RunDescriptor lastRun) {}
+
+    /** A run of a job on any instance. */
+    record RunDescriptor(
+            String instance,
+            Instant started,
+            String outcome,
+            @Nullable Duration duration) {}
 
     /** The number of waiters for one lock name. */
     record WaitingDescriptor(String name, int count) {}
@@ -95,9 +114,22 @@ final class LocksEndpoint {
                         .map(lock -> new WaitingDescriptor(masked(lock.name(), shown), lock.count()))
                         .toList(),
                 activity.groups(),
+                jobs(shown),
                 locks.options().maxWaiters(),
                 pools.lines(),
                 pools.unfencedMethods());
+    }
+
+    private List<JobDescriptor> jobs(boolean shown) {
+        List<LockObserver.ObservedJob> jobs = activity.jobs();
+        Map<String, Optional<RunDescriptor>> runs = jobs.isEmpty() ? Map.of() : JobReport.lastRuns(locks, jobs, shown);
+        return jobs.stream()
+                .map(job -> new JobDescriptor(
+                        masked(job.name(), shown),
+                        job.group(),
+                        runs.containsKey(job.name()),
+                        runs.getOrDefault(job.name(), Optional.empty()).orElse(null)))
+                .toList();
     }
 
     /** {@return the lock, or null if its name is masked, or this process neither holds nor waits for it} */

@@ -44,7 +44,7 @@ final class AdvancingClients {
                 : Optional.empty();
     }
 
-    private static boolean isFenced(FencingGuard guard, FencedPools pools) {
+    static boolean isFenced(FencingGuard guard, FencedPools pools) {
         return pools.all().stream()
                 .anyMatch(fence -> fence.access().state() == PoolState.FENCED
                         && fence.guard().equals(guard));

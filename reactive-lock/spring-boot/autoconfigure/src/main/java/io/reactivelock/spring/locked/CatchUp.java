@@ -36,8 +36,8 @@ final class CatchUp extends ScheduledAnnotationBeanPostProcessor implements Runn
                         Scheduled.class,
                         Map.of("initialDelay", 0L, "scheduler", job.trigger().scheduler()))
                 .synthesize();
-        check.update(job.once()
-                .isOverdue()
+        check.update(job.schedule()
+                .needsCatchUp()
                 .filter(isOverdue -> isOverdue)
                 .publishOn(Schedulers.boundedElastic()) // Spring may look up its scheduler bean, which can block
                 .doOnNext(overdue -> processScheduled(immediately, job.method(), bean))

@@ -25,6 +25,10 @@ final class LockedHints implements RuntimeHintsRegistrar, BeanRegistrationAotPro
                 .registerType(Locked.class, MemberCategory.INVOKE_DECLARED_METHODS)
                 .registerType(Locked.Several.class, MemberCategory.INVOKE_DECLARED_METHODS)
                 .registerType(NameContext.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+        // Jobs look for these classes by name.
+        hints.reflection()
+                .registerTypeIfPresent(classLoader, "io.reactivelock.recipes.LockedJob")
+                .registerTypeIfPresent(classLoader, "io.reactivelock.operate.ClientInfo");
     }
 
     @Override

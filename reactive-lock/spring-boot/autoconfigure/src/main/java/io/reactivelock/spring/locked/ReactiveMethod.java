@@ -30,10 +30,6 @@ record ReactiveMethod(
         Publisher<Object> locked = result.isMany()
                 ? Flux.deferContextual(context -> many(context, call))
                 : Mono.deferContextual(context -> one(context, call));
-        if (job != null) {
-            Flux<Object> run = job.unlessClosing(locked);
-            locked = result.isMany() ? run : run.singleOrEmpty();
-        }
         return result.fromPublisher(locked);
     }
 
@@ -56,17 +52,23 @@ record ReactiveMethod(
     }
 
     private Mono<Object> one(CallLocks<LockScope> wanted, int held, Supplier<Mono<Object>> method) {
+        if (job != null) {
+            return job.one(wanted.scope(0), wanted.request(0), method);
+        }
         if (held < wanted.size()) {
             return wanted.scope(held).one(wanted.request(held), () -> one(wanted, held + 1, method));
         }
-        return job == null ? method.get() : job.ifClaimed(method).singleOrEmpty();
+        return method.get();
     }
 
     private Flux<Object> many(CallLocks<LockScope> wanted, int held, Supplier<Flux<Object>> method) {
+        if (job != null) {
+            return job.many(wanted.scope(0), wanted.request(0), method);
+        }
         if (held < wanted.size()) {
             return wanted.scope(held).many(wanted.request(held), () -> many(wanted, held + 1, method));
         }
-        return job == null ? method.get() : job.ifClaimed(method);
+        return method.get();
     }
 
     private Mono<Object> proceedOne(ProxyMethodInvocation call) {

@@ -1,15 +1,21 @@
 package io.reactivelock.spring.actuate;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.reactivelock.DelegatingLockClient;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.LockedJob;
+import io.reactivelock.spi.LockNote;
+import io.reactivelock.spi.LockNotes;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.security.Principal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,6 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.endpoint.SecurityContext;
 import org.springframework.boot.actuate.endpoint.Show;
 import org.springframework.boot.actuate.endpoint.web.WebEndpointResponse;
+import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 class LocksEndpointWebExtensionTest {
@@ -102,5 +110,60 @@ class LocksEndpointWebExtensionTest {
         assertThat(lock.locks()).hasSize(1);
         assertThat(showing(Show.ALWAYS).lock(SecurityContext.NONE, "item").getStatus())
                 .isEqualTo(404);
+    }
+
+    @Test
+    void showsTheLastRunOfAJobOnAnotherInstance() {
+        LockRequest request = LockRequest.of("job:report");
+        Disposable schedule = LockedJob.create(locks, request, "pod-1")
+                .every(Duration.ofDays(365), lease -> Mono.empty())
+                .subscribe();
+        LockedJob.create(locks, request, "pod-2")
+                .skipIfHeld(lease -> Mono.empty())
+                .block(PATIENCE);
+
+        assertThat(readJob(Show.ALWAYS))
+                .extracting("name", "lastRun.instance", "lastRun.outcome")
+                .containsExactly("job:report", "pod-2", "SUCCEEDED");
+        assertThat(readJob(Show.NEVER))
+                .extracting("name", "lastRun.instance", "lastRun.outcome")
+                .containsExactly("******", "******", "SUCCEEDED");
+        schedule.dispose();
+    }
+
+    private LocksEndpoint.JobDescriptor readJob(Show show) {
+        return await().atMost(PATIENCE)
+                .until(
+                        () -> showing(show).locks(SecurityContext.NONE).jobs().get(0),
+                        LocksEndpoint.JobDescriptor::lastRunKnown);
+    }
+
+    @Test
+    void answersWhileTheStoreIsSilent() {
+        LockClient cutOff = new DelegatingLockClient(locks) {
+            @Override
+            public Optional<LockNotes> notes() {
+                return Optional.of(new LockNotes() {
+                    @Override
+                    public Mono<Boolean> write(String name, long token, String text, Duration kept) {
+                        return Mono.never();
+                    }
+
+                    @Override
+                    public Mono<LockNote> read(String name) {
+                        return Mono.never();
+                    }
+                });
+            }
+        };
+        Disposable schedule = LockedJob.create(cutOff, LockRequest.of("job:report"), "pod-1")
+                .every(Duration.ofDays(365), lease -> Mono.empty())
+                .subscribe();
+
+        assertThat(new LocksEndpoint(activity, cutOff, List::of, List.of(), Show.ALWAYS)
+                        .locks()
+                        .jobs())
+                .containsExactly(new LocksEndpoint.JobDescriptor("job:report", "job", false, null));
+        schedule.dispose();
     }
 }

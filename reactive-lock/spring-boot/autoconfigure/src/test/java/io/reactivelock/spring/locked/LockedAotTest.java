@@ -4,6 +4,7 @@ import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.recipes.LockedJob;
 import io.reactivelock.spring.Locked;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
@@ -67,6 +68,7 @@ class LockedAotTest {
         RuntimeHints hints = generation.getRuntimeHints();
 
         assertThat(CLIENTS).hasValue(0);
+        assertThat(RuntimeHintsPredicates.reflection().onType(LockedJob.class)).accepts(hints);
         assertThat(files.getGeneratedFiles(Kind.CLASS))
                 .as("the proxy of the depot")
                 .anySatisfy((name, file) -> assertThat(name).contains("LockedAotTest$Depot$$SpringCGLIB"));

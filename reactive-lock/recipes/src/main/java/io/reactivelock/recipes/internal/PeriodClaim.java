@@ -1,0 +1,158 @@
+package io.reactivelock.recipes.internal;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.LockRequest;
+import io.reactivelock.spi.LockNote;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * One trigger's claim to a period. The holder of the lock writes the period's record and then the last-run note, and may
+ * start the work if its lease is still valid afterwards. Only then is the next holder certain to read both. (I11)
+ *
+ * <p>The record is a note whose token is the scheduled time, so the store rejects a delayed write that would move it
+ * backwards. Its text identifies the claim, so that a trigger that loses its lease before the work starts can resume
+ * under a new one. The record is separate from the last-run note, which unscheduled runs and older releases overwrite.
+ */
+final class PeriodClaim {
+    private static final Duration TOLERATED_SKEW = Duration.ofSeconds(10);
+
+    private final ScheduledJob job;
+    private final RetryWindow window;
+    private volatile long period;
+    private volatile @Nullable SentRecord sent;
+
+    /** The fencing token of the latest lease under which this claim has written. */
+    private volatile long token;
+
+    /** A record that may have reached the store, and the end of the lease under which it was sent. */
+    private record SentRecord(String text, Instant leaseEnd) {}
+
+    PeriodClaim(ScheduledJob job, RetryWindow window, long period) {
+        this.job = job;
+        this.window = window;
+        this.period = period;
+    }
+
+    long period() {
+        return period;
+    }
+
+    boolean mayBeRecorded() {
+        return sent != null;
+    }
+
+    /** Emits whether another trigger has recorded the period. Needs no lock. */
+    Mono<Boolean> isTaken() {
+        return job.notes
+                .read(window.limit(job.periodNote()))
+                .filter(record -> record.token() >= period && !isOwn(record))
+                .hasElement();
+    }
+
+    /**
+     * Records the period and emits true, or emits false if it has already run.
+     *
+     * @param preparation runs before the period is recorded
+     */
+    Mono<Boolean> claim(Lease lease, Mono<Void> preparation) {
+        return read(lease, job.periodNote()).flatMap(record -> {
+            long recorded = record.map(LockNote::token).orElse(Long.MIN_VALUE);
+            if (!window.isRetrying()) {
+                long now = job.now();
+                period = job.periods.ofTrigger(now, recorded >= job.periods.startOf(now));
+            }
+            if (recorded < period) {
+                return read(lease, job.request).flatMap(lastRun -> begin(lease, lastRun, preparation));
+            }
+            warnIfInFuture(recorded);
+            return record.filter(this::isOwn).isPresent() ? resume(lease, record.orElseThrow()) : Mono.just(false);
+        });
+    }
+
+    private Mono<Boolean> begin(Lease lease, Optional<LockNote> lastRun, Mono<Void> preparation) {
+        if (lastRun.filter(this::isUnrecordedRun).isPresent()) {
+            return Mono.just(false);
+        }
+        lastRun.ifPresent(job.lastRun::warnIfUnfinished);
+        long early = period - job.now();
+        return window.requireOpen()
+                .then(early > 0 ? Mono.delay(Duration.ofMillis(early), job.clock) : Mono.empty())
+                .then(preparation)
+                .then(retry(lease, () -> writeRecord(lease)))
+                .flatMap(isWritten -> isWritten ? writeStart(lease) : unknown("has recorded a later period"));
+    }
+
+    /**
+     * A retry can outlast the minimum hold of an older release's {@code every}, which writes only the last-run note. That
+     * instance's clock may be ahead of the store's.
+     */
+    private boolean isUnrecordedRun(LockNote lastRun) {
+        return window.isRetrying()
+                && job.fallbackHold != null
+                && lastRun.since().toEpochMilli() >= period - job.fallbackHold.toMillis() / 2;
+    }
+
+    /**
+     * A delayed write can replace the record of a later holder that has run the job. That holder has then left a last-run
+     * note or, if its release writes none, has created the record after this claim's lease ended.
+     */
+    private Mono<Boolean> resume(Lease lease, LockNote record) {
+        Instant leaseEnd = Objects.requireNonNull(sent).leaseEnd();
+        return read(lease, job.request)
+                .flatMap(lastRun -> lastRun.filter(note -> note.token() > token).isPresent()
+                                || record.since().isAfter(leaseEnd)
+                        ? unknown("may have run this period")
+                        : window.requireOpen().then(writeStart(lease)));
+    }
+
+    private boolean isOwn(LockNote record) {
+        SentRecord own = sent;
+        return own != null && own.text().equals(record.text());
+    }
+
+    private Mono<Boolean> writeRecord(Lease lease) {
+        SentRecord earlier = sent;
+        String text = earlier == null
+                ? Instant.ofEpochMilli(period) + " " + lease.token().holder()
+                : earlier.text();
+        token = lease.token().value();
+        sent = new SentRecord(text, Instant.ofEpochMilli(job.now()).plus(lease.remaining()));
+        return job.notes.write(window.limit(job.periodNote()), period, text, job.periods.retention(period));
+    }
+
+    private Mono<Boolean> writeStart(Lease lease) {
+        token = lease.token().value();
+        return retry(lease, () -> job.lastRun.writeStart(lease)).thenReturn(true);
+    }
+
+    private Mono<Optional<LockNote>> read(Lease lease, LockRequest note) {
+        return retry(lease, () -> job.notes.read(window.limit(note))).singleOptional();
+    }
+
+    /** Keeps the lock between attempts, so that no other holder reads the record while a write is on its way. */
+    private <T> Mono<T> retry(Lease lease, Supplier<Mono<T>> call) {
+        return window.retry(() -> lease.failIfLost().then(Mono.defer(call)));
+    }
+
+    private Mono<Boolean> unknown(String reason) {
+        return Mono.error(new LockBackendException(
+                job.request.name(), Kind.UNKNOWN, "the job did not run, because another instance " + reason, null));
+    }
+
+    private void warnIfInFuture(long recorded) {
+        if (recorded > job.now() + TOLERATED_SKEW.toMillis()) {
+            ScheduledJob.LOG.warn(job + " is skipped, because its last run is recorded for "
+                    + Instant.ofEpochMilli(recorded) + ", which is in the future; check the clocks of all instances."
+                    + " To resume the job before that time, rename its lock or delete the notes '"
+                    + job.periodNote().name() + "' and '" + job.status.noteName() + "' from the store");
+        }
+    }
+}

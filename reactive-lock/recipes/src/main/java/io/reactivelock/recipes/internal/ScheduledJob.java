@@ -1,0 +1,186 @@
+package io.reactivelock.recipes.internal;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockObserver.JobOutcome;
+import io.reactivelock.LockRequest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * A job that runs once per period, independent of the scheduler that triggers it. Thread-safe. (I11, I14, I15)
+ *
+ * <p>Each call by the scheduler becomes a {@link JobTrigger}, which retries within a {@link RetryWindow} until its
+ * {@link PeriodClaim} is decided. {@link LastRun} and {@link JobStatus} make the result visible to operators.
+ */
+public final class ScheduledJob {
+    static final Logger LOG = Loggers.getLogger("io.reactivelock.recipes.LockedJob");
+
+    private static final long NEVER = Long.MIN_VALUE;
+
+    final LockClient locks;
+    final LockRequest request;
+    final Periods periods;
+    final Scheduler clock;
+    final Notes notes;
+    final LastRun lastRun;
+    final JobStatus status;
+    final Host host;
+
+    /**
+     * The minimum hold time of {@code LockedJob.every}, which separates two runs if periods cannot be recorded. Null for
+     * an annotated job, which never runs without its record.
+     */
+    final @Nullable Duration fallbackHold;
+
+    private final AtomicLong lastTriggered = new AtomicLong(NEVER);
+    private final AtomicLong lastWarned = new AtomicLong(NEVER);
+    private volatile long lastRepeated = NEVER;
+
+    /**
+     * The application that runs a job.
+     *
+     * @param instance the name that operators see
+     * @param isClosing whether the application is shutting down
+     * @param isTransient recognizes transient failures other than those of the lock store, such as a guard's
+     */
+    public record Host(String instance, BooleanSupplier isClosing, Predicate<Throwable> isTransient) {}
+
+    private ScheduledJob(
+            LockClient locks, LockRequest request, Periods periods, Host host, @Nullable Duration fallbackHold) {
+        this.locks = locks;
+        this.request = request;
+        this.periods = periods;
+        this.host = host;
+        this.fallbackHold = fallbackHold;
+        this.clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
+        this.notes = new Notes(locks, clock);
+        this.lastRun = new LastRun(notes, request, host.instance(), clock, () -> periods.next(now()) - now());
+        // A framework's fixed rate counts from startup, so its trigger can come at any time of a period.
+        this.status = new JobStatus(locks, request, periods, fallbackHold == null && periods instanceof FixedPeriods);
+    }
+
+    /** Creates a job that a framework's scheduler triggers. The client's store must keep notes. */
+    public static ScheduledJob annotated(LockClient locks, LockRequest request, Periods periods, Host host) {
+        return new ScheduledJob(locks, request, periods, host, null);
+    }
+
+    /** Creates the job of {@code LockedJob.every}, which also works without notes. */
+    public static ScheduledJob every(
+            LockClient locks, LockRequest request, FixedPeriods periods, String instance, Duration hold) {
+        return new ScheduledJob(locks, request, periods, new Host(instance, () -> false, e -> false), hold);
+    }
+
+    /** Permits allow several holders, so they cannot protect a record. */
+    public static boolean canRecordPeriods(LockClient locks, LockRequest request) {
+        return locks.notes().isPresent() && request.permits().isEmpty();
+    }
+
+    public boolean recordsPeriods() {
+        return canRecordPeriods(locks, request);
+    }
+
+    /** Tells the client's observer that the job is expected to run, until the result is disposed. */
+    public Disposable register() {
+        return status.register();
+    }
+
+    /** Starts a trigger for a blocking caller, which must follow the steps of {@link #run}. */
+    public JobTrigger trigger() {
+        long period = periods.ofTrigger(now(), true);
+        if (lastTriggered.getAndSet(period) == period) {
+            lastRepeated = period;
+        }
+        return new JobTrigger(this, period);
+    }
+
+    /**
+     * Triggers the job on each subscription.
+     *
+     * @param attempt tries once to acquire the lock, and runs the work under it if {@link JobTrigger#claim} allows that
+     */
+    public <T> Flux<T> run(Function<JobTrigger, ? extends Publisher<T>> attempt) {
+        return Flux.usingWhen(
+                Mono.fromSupplier(this::trigger),
+                trigger -> Flux.<T>defer(() -> attempt.apply(trigger))
+                        .onErrorComplete(trigger::recoversFrom)
+                        .concatWith(trigger.afterAttempt().then(Mono.empty()))
+                        .repeat(trigger::isPending),
+                trigger -> trigger.end(null),
+                JobTrigger::end,
+                JobTrigger::cancel);
+    }
+
+    /** Emits whether the job has run before on this schedule, but not in the current period. Needs no lock. */
+    public Mono<Boolean> needsCatchUp() {
+        return Mono.defer(() -> {
+                    RetryWindow window = new RetryWindow(this, periods.startOf(now()));
+                    return window.retry(() -> notes.read(window.limit(periodNote())));
+                })
+                .map(record -> needsCatchUp(record.token()))
+                .defaultIfEmpty(false);
+    }
+
+    private boolean needsCatchUp(long recorded) {
+        long current = periods.startOf(now());
+        if (recorded >= current) {
+            return false;
+        }
+        if (recorded != periods.startOf(recorded)) {
+            LOG.info(this + " does not catch up, because its schedule has changed since the run of "
+                    + Instant.ofEpochMilli(recorded));
+            return false;
+        }
+        lastWarned.set(current); // the regular trigger may fall into this period too
+        return true;
+    }
+
+    /** Logs and counts a call that does not run the job. */
+    public void skipped(String reason) {
+        LOG.debug("{} is skipped, because {}", this, reason);
+        status.count(JobOutcome.SKIPPED);
+    }
+
+    /** A scheduler triggers once per period, so a second trigger on one instance usually means that work is lost. */
+    void warnIfTriggeredTwice(long period) {
+        if (lastRepeated == period && lastWarned.getAndSet(period) != period) {
+            LOG.warn(this + " was triggered more than once on this instance in the period of "
+                    + Instant.ofEpochMilli(period) + ", but runs only once. Look for a direct call, a second bean, or a"
+                    + " schedule or clock that has changed since startup"
+                    + (periods instanceof FixedPeriods
+                            ? ". A fixed-rate trigger that is delayed into the next period loses its run, so prefer cron"
+                            : ""));
+        }
+    }
+
+    /** Lets the application retry a failed trigger without a warning about a second one. */
+    void forgetTrigger(long period) {
+        lastTriggered.compareAndSet(period, NEVER);
+    }
+
+    LockRequest periodNote() {
+        return Notes.prefixed("reactive-lock:period:", request);
+    }
+
+    long now() {
+        return clock.now(TimeUnit.MILLISECONDS);
+    }
+
+    @Override
+    public String toString() {
+        return "Job '" + request.name() + "'";
+    }
+}

@@ -1,0 +1,58 @@
+package io.reactivelock.spring.actuate;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockObserver.ObservedJob;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.JobRun;
+import io.reactivelock.recipes.LockedJob;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.springframework.boot.actuate.endpoint.SanitizableData;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** Reads the last runs of jobs from the store. Loaded only if there is a job, which needs the recipes module. */
+final class JobReport {
+    /** Short, so that the endpoint stays usable during an outage. */
+    private static final Duration LIMIT = Duration.ofSeconds(1);
+
+    /** Keeps a request from taking every connection of a pool. */
+    private static final int CONCURRENT_READS = 2;
+
+    private static final Logger LOG = Loggers.getLogger(JobReport.class);
+
+    private JobReport() {}
+
+    /**
+     * Returns the last run by lock name, and omits a job whose note could not be read. It blocks, which Actuator allows
+     * for an operation without a reactive result.
+     */
+    static Map<String, Optional<LocksEndpoint.RunDescriptor>> lastRuns(
+            LockClient locks, List<ObservedJob> jobs, boolean showsInstances) {
+        return Flux.fromIterable(jobs)
+                .flatMap(
+                        job -> lastRun(locks, job.name())
+                                .map(run -> new LocksEndpoint.RunDescriptor(
+                                        showsInstances ? run.instance() : SanitizableData.SANITIZED_VALUE,
+                                        run.started(),
+                                        run.outcome().name(),
+                                        run.duration()))
+                                .singleOptional()
+                                .map(run -> Map.entry(job.name(), run))
+                                .doOnError(e -> LOG.debug("Could not read the last run of job '" + job.name() + "'", e))
+                                .onErrorComplete(),
+                        CONCURRENT_READS)
+                .take(LIMIT)
+                .collectMap(Map.Entry::getKey, Map.Entry::getValue)
+                .blockOptional()
+                .orElseThrow();
+    }
+
+    private static Mono<JobRun> lastRun(LockClient locks, String name) {
+        return Mono.defer(LockedJob.create(locks, LockRequest.of(name), "actuator")::lastRun);
+    }
+}

@@ -1,0 +1,65 @@
+package io.reactivelock.spring.shapes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.transaction.annotation.Transactional;
+
+/** A blocking job whose locks are outside its database, so that the grant does not advance the fence. */
+@Tag("full")
+class JdbcJobTest {
+    private final JdbcShop shop = new JdbcShop(Report.class);
+    private final Site main = Site.shared("main");
+    private final String sku = Site.newSku();
+    private final AtomicInteger refusals = new AtomicInteger();
+
+    static class Report {
+        @Scheduled(cron = "0 0 0 29 2 *")
+        @Locked(name = "job:${sku}", oncePerPeriod = true)
+        @Transactional
+        public void write(Runnable work) {
+            work.run();
+        }
+    }
+
+    @AfterEach
+    void close() {
+        shop.close();
+    }
+
+    @Test
+    @DisplayName("I14: waits for its database before it records the period")
+    void survivesAnOutageOfItsDatabase() {
+        HikariDataSource pool = new HikariDataSource(shop.pool(main)) {
+            @Override
+            public Connection getConnection() throws SQLException {
+                if (refusals.getAndDecrement() > 0) {
+                    throw new SQLException("connection refused", "08001");
+                }
+                return super.getConnection();
+            }
+        };
+        shop.start(
+                beans -> {
+                    JdbcShop.primary(beans, () -> pool);
+                    beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+                },
+                "sku=" + sku);
+        refusals.set(2);
+
+        shop.context().getBean(Report.class).write(shop.sale("plain", sku));
+
+        assertThat(main.sold("plain", sku)).isOne();
+    }
+}
