@@ -5,6 +5,8 @@ import static io.reactivelock.fencing.r2dbc.Terminal.ENDED;
 import static io.reactivelock.fencing.r2dbc.Terminal.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -249,6 +251,23 @@ class FirstUseTest extends EntryFixture {
         assertThat(guard().fenceOff("a", 10).block(PATIENCE)).isTrue();
 
         assertThat(earlier.ask("COMMIT")).isEqualTo(ENDED);
+    }
+
+    @Test
+    void fenceOffWaitsOnASessionThatHasLeftTheSchema() { // O4
+        ConnectionPool pool = database.pool(1);
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool, PATIENT);
+        guard.verifySchema()
+                .then(Mono.usingWhen(
+                        pool.create(), it -> Database.run(it, "SET search_path = public"), Connection::close))
+                .block(PATIENCE);
+        Terminal holder = firstUse();
+
+        Mono<Boolean> fenced = waiting(guard.fenceOff("new", 20));
+        holder.ask(COMMIT);
+
+        assertThat(fenced.block(PATIENCE)).isTrue();
+        pool.close().block(PATIENCE);
     }
 
     @Test

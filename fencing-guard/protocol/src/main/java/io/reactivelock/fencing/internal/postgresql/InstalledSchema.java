@@ -36,8 +36,11 @@ final class InstalledSchema {
     private static final String LOCATE = query(
             "SELECT space::pg_catalog.regnamespace::pg_catalog.text, pg_catalog.pg_backend_pid(), is_current FROM fence");
 
-    private static final String HAS_FUNCTION = query("SELECT EXISTS (SELECT FROM fence, pg_catalog.pg_proc"
-            + " WHERE pronamespace = space AND proname = $1::pg_catalog.name)");
+    /** Finds the schema by the table's row type, whose name is qualified if the session has left that schema. */
+    private static final String HAS_FUNCTION = """
+            SELECT EXISTS (SELECT FROM pg_catalog.pg_type, pg_catalog.pg_proc
+                WHERE (pg_type.oid, pronamespace, proname) OPERATOR(pg_catalog.=)
+                    (pg_catalog.pg_typeof(CAST(NULL AS fencing_guard))::pg_catalog.oid, typnamespace, $1::pg_catalog.name))""";
 
     /** Selects the names of the fence triggers that are disabled or missing. Safety depends on each of them. */
     private static final String DISABLED_TRIGGERS = query("""

@@ -46,7 +46,7 @@ public final class StatementText {
 
     /** Matches the position before the name of one of the guard's tables or routines. */
     private static final Pattern GUARD_NAME = Pattern.compile(
-            "(?<=\\b(?:FROM|UPDATE|INTO|ONLY) )(?=fencing_guard(?:_operation)?\\b)|(?<![\\w.@])(?=fencing_guard3?_\\w++\\()");
+            "(?<=\\b(?:FROM|UPDATE|INTO|ONLY|CAST\\(NULL AS) )(?=fencing_guard(?:_operation)?\\b)|(?<![\\w.@])(?=fencing_guard3?_\\w++\\()");
 
     private StatementText() {}
 
