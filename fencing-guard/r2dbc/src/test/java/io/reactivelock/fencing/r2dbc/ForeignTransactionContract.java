@@ -80,9 +80,11 @@ public abstract class ForeignTransactionContract<D extends GuardDatabase> extend
         backend.counter.set(first.value());
         LockClient locks = LockClient.create(backend);
 
+        // A guard's later calls can begin with other SQL than its first.
+        after(begin, single.lockAndWrite(locks, LockRequest.of(resource), this::insert));
         after(begin, single.lockAndWrite(locks, LockRequest.of(resource), this::insert));
 
-        assertThat(written()).isOne();
+        assertThat(written()).isEqualTo(2);
         await(locks.close());
     }
 

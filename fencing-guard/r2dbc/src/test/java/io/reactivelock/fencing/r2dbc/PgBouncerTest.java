@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
 import io.reactivelock.FencingToken;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.tools.TransactionLock;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.testservers.PgBouncerExtension;
 import io.reactivelock.testservers.PostgresExtension;
@@ -81,6 +84,26 @@ class PgBouncerTest {
         assertThat(written).isEqualTo(600);
         assertThat(database.number("SELECT count(*) FROM log")).isEqualTo(400);
         pool.close().block(PATIENCE);
+    }
+
+    @Test
+    void lockAndWriteUsesNewAndKnownNamesInTransactionPooling() {
+        int port = start("transaction");
+        ConnectionPool pool =
+                Database.pool(database.factory("127.0.0.1", port, Map.of("preparedStatementCacheQueries", 0)), 6);
+        R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool, PATIENT);
+        LockClient locks = LockClient.create(InMemoryLockBackend.create());
+
+        Flux.range(0, 100)
+                .map(i -> LockRequest.of("order:" + i / 2).waitTime(PATIENCE).leaseTime(PATIENCE))
+                .flatMap(
+                        request -> guard.lockAndWrite(
+                                locks, request, it -> Database.run(it, "INSERT INTO log (resource) VALUES ('order')")),
+                        6)
+                .blockLast(PATIENCE);
+
+        assertThat(database.number("SELECT count(*) FROM log")).isEqualTo(100);
+        locks.close().then(pool.close()).block(PATIENCE);
     }
 
     /** PgBouncer forwards a cancel to the server session that the waiter has at that moment. */

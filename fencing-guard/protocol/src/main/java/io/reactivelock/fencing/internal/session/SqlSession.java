@@ -57,6 +57,14 @@ public interface SqlSession<C> extends PhysicalConnection {
     /** Returns which SQL this driver can send with parameters on PostgreSQL, without an additional round trip. */
     Binding binding();
 
+    /**
+     * Returns whether BEGIN and a short call cost this driver less as one request with literals than as two requests,
+     * on PostgreSQL. If such a request fails, its error must carry any warning of BEGIN as a suppressed exception.
+     */
+    default boolean prefersOneRequest() {
+        return false;
+    }
+
     C connection();
 
     /** Returns the state after the last reply, without a round trip. */
