@@ -109,8 +109,9 @@ abstract class MutinyGuardContract {
 
     @Test
     void deletesOldFences() { // E19
-        await(lockedTwice((outer, inner) -> Uni.createFrom().voidItem()));
-        await(locked(lease -> Uni.createFrom().voidItem()));
+        // The deleted token becomes the floor, so it must be below those of the other tests.
+        await(locked(lease -> shop.guard.advance(
+                otherRequest.name(), new FencingToken(1, lease.token().holder()))));
         await(send(
                 shop.pool,
                 "UPDATE fencing_guard SET advanced_at = '2000-01-01' WHERE resource = 'item:" + otherSku + "'"));
