@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.fencing.mysql.internal</module.name>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
     <sql.package>mysql</sql.package>
   </properties>
 

@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.fencing.internal</module.name>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
   </properties>
 
   <dependencies>

@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.kotlin</module.name>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
     <kotlin.language.version>2.2</kotlin.language.version>
     <jetbrains-annotations.version>23.0.0</jetbrains-annotations.version>
   </properties>
@@ -112,31 +113,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <!-- Maven Central requires a Javadoc jar. It is empty here; the sources jar has the KDoc. -->
-    <profile>
-      <id>release</id>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-jar-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>no-javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-                <configuration>
-                  <classifier>javadoc</classifier>
-                  <classesDirectory>${project.build.directory}/no-javadoc</classesDirectory>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -28,6 +28,8 @@
 
   <properties>
     <module.name>io.reactivelock.requires.${library}</module.name>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
+    <maven.javadoc.skip>true</maven.javadoc.skip>
     <spotless.check.skip>true</spotless.check.skip>
   </properties>
 
@@ -66,36 +68,4 @@
       </plugins>
     </pluginManagement>
   </build>
-
-  <profiles>
-    <!-- these modules have no API, but Maven Central requires a Javadoc jar -->
-    <profile>
-      <id>release</id>
-      <properties>
-        <maven.javadoc.skip>true</maven.javadoc.skip>
-      </properties>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-jar-plugin</artifactId>
-              <executions>
-                <execution>
-                  <id>no-javadoc</id>
-                  <goals>
-                    <goal>jar</goal>
-                  </goals>
-                  <configuration>
-                    <classifier>javadoc</classifier>
-                    <classesDirectory>${project.build.directory}/no-javadoc</classesDirectory>
-                  </configuration>
-                </execution>
-              </executions>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-      </build>
-    </profile>
-  </profiles>
 </project>

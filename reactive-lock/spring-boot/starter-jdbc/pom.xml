@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.spring.starter.jdbc</module.name>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
   </properties>
 
   <dependencies>
@@ -100,7 +101,7 @@
   </dependencies>
 
   <profiles>
-    <!-- the starter has no code, but Maven Central requires sources and Javadoc jars -->
+    <!-- the starter has no code, but Maven Central requires a sources jar -->
     <profile>
       <id>release</id>
       <build>
@@ -111,22 +112,6 @@
             <configuration>
               <forceCreation>true</forceCreation>
             </configuration>
-          </plugin>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-jar-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>no-javadoc</id>
-                <goals>
-                  <goal>jar</goal>
-                </goals>
-                <configuration>
-                  <classifier>javadoc</classifier>
-                  <classesDirectory>${project.build.directory}/no-javadoc</classesDirectory>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>
