@@ -25,6 +25,8 @@ import reactor.util.Loggers;
  *     accepts.
  * @param initializeSchema When to create the guard's tables and routines. Defaults to
  *     'reactive-lock.initialize-schema'.
+ * @param cleanupAge Age above which one instance deletes unused fences every day. Must exceed the longest time for which
+ *     a lock is held. By default, no fences are deleted.
  * @param enforce Tables that reject writes that bypass the guard. Maps each table name to an SQL expression that
  *     computes a row's resource name.
  */
@@ -36,6 +38,7 @@ record FencingGuardProperties(
         @DefaultValue("5m") Duration silenceLimit,
         @DefaultValue("3") Integer grants,
         @Nullable InitializeSchema initializeSchema,
+        @Nullable Duration cleanupAge,
         @DefaultValue Map<String, String> enforce) {
     private static final String PREFIX = "reactive-lock.fencing.";
 

@@ -1,8 +1,10 @@
 package io.reactivelock.spring.internal;
 
+import io.reactivelock.LockRequest;
 import io.reactivelock.spring.internal.pools.Definitions;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.annotation.AnnotatedBeanDefinition;
@@ -32,6 +34,11 @@ public final class LockUse {
         boolean hasAny();
 
         boolean hasFenced();
+
+        /** Returns the settings that the fenced methods declare, each with the name of its method. */
+        default List<Map.Entry<String, LockRequest>> fencedRequests() {
+            return List.of();
+        }
     }
 
     public static boolean ofLocks(ConfigurableListableBeanFactory beans) {
@@ -46,7 +53,7 @@ public final class LockUse {
                         && LOCKS.stream().anyMatch(type -> isInjected(beans, type)));
     }
 
-    private static Stream<Methods> methods(ConfigurableListableBeanFactory beans) {
+    public static Stream<Methods> methods(ConfigurableListableBeanFactory beans) {
         return beans.getBeansOfType(Methods.class, false, false).values().stream();
     }
 

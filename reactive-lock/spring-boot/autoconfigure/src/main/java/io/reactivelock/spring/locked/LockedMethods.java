@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.aopalliance.intercept.MethodInvocation;
@@ -53,6 +54,7 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
     private final PeriodicJobs jobs;
     private final AtomicBoolean hasReadDefinitions = new AtomicBoolean();
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
+    private final List<Map.Entry<String, LockRequest>> fencedRequests = new CopyOnWriteArrayList<>();
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
     private final @Nullable ThreadTransactions ofThreads;
     private final @Nullable ChainTransactions ofChains;
@@ -77,6 +79,12 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
     public boolean hasFenced() {
         readDefinitions();
         return hasFenced;
+    }
+
+    @Override
+    public List<Map.Entry<String, LockRequest>> fencedRequests() {
+        readDefinitions();
+        return List.copyOf(fencedRequests);
     }
 
     @Override
@@ -186,6 +194,9 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
             boolean isForEach = annotation.getBoolean("each");
             if (isForEach && name.constant().isPresent()) {
                 throw new IllegalArgumentException(LockNameTemplate.ONE_COLLECTION + ", as in \"item:#{#skus}\"");
+            }
+            if (annotation.getEnum("fenced", Locked.Fencing.class) != Locked.Fencing.FALSE) {
+                fencedRequests.add(Map.entry(ClassUtils.getQualifiedMethodName(method), request));
             }
             String joined = InvalidLockedException.where(annotation, method) + JOINED;
             return new MethodLock<>(name, isForEach, () -> warnOnce(joined), request, scope.apply(locks));

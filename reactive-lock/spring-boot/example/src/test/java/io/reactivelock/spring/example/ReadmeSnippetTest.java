@@ -68,10 +68,11 @@ class ReadmeSnippetTest {
     @Test
     @DisplayName("sell exactly the stock")
     void sellExactlyTheStock(@TempDir Path classes) throws Exception {
-        compile(AROUND + snippet(), classes);
+        compile(AROUND + snippet("java"), classes);
+        Path settings = Files.writeString(classes.resolve("readme.yaml"), snippet("yaml"));
         try (URLClassLoader loader = new URLClassLoader(
                         new URL[] {classes.toUri().toURL()}, getClass().getClassLoader());
-                ConfigurableApplicationContext context = start(loader)) {
+                ConfigurableApplicationContext context = start(loader, settings)) {
             DatabaseClient database = context.getBean(DatabaseClient.class);
             database.sql("CREATE TABLE IF NOT EXISTS readme_item (sku text PRIMARY KEY, units int NOT NULL)")
                     .then()
@@ -113,10 +114,10 @@ class ReadmeSnippetTest {
         }
     }
 
-    private static String snippet() throws IOException {
+    private static String snippet(String language) throws IOException {
         String page = Files.readString(Path.of("../../../README.md"));
         String section = page.substring(page.indexOf("## With Spring Boot"));
-        String code = section.substring(section.indexOf("```java") + "```java".length());
+        String code = section.substring(section.indexOf("```" + language) + ("```" + language).length());
         return code.substring(0, code.indexOf("```"));
     }
 
@@ -141,18 +142,17 @@ class ReadmeSnippetTest {
         assertThat(compiled).as(output.toString()).isTrue();
     }
 
-    private static ConfigurableApplicationContext start(ClassLoader loader) throws ClassNotFoundException {
+    private static ConfigurableApplicationContext start(ClassLoader loader, Path settings)
+            throws ClassNotFoundException {
         PostgresServer postgres = PostgresServer.shared();
         return new SpringApplicationBuilder(loader.loadClass("readme.Application"))
                 .resourceLoader(new DefaultResourceLoader(loader))
                 .web(WebApplicationType.NONE)
                 .run(
-                        // ignores the example's own settings
-                        "--spring.config.location=optional:classpath:/none/",
+                        "--spring.config.location=" + settings.toUri(),
                         "--spring.data.redis.url=" + RedisServer.shared().uri(),
                         "--spring.r2dbc.url=" + postgres.r2dbcUrl(),
                         "--spring.r2dbc.username=" + postgres.username(),
-                        "--spring.r2dbc.password=" + postgres.password(),
-                        "--reactive-lock.initialize-schema=always");
+                        "--spring.r2dbc.password=" + postgres.password());
     }
 }

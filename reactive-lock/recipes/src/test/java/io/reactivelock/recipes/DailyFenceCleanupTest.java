@@ -1,0 +1,99 @@
+package io.reactivelock.recipes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.internal.DailyFenceCleanup;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import reactor.core.Disposable;
+import reactor.core.publisher.Mono;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+class DailyFenceCleanupTest {
+    private static final LockRequest DEFAULTS = LockRequest.of("any").maxHold(Duration.ofMinutes(1));
+
+    private final VirtualTimeScheduler clock = VirtualTimeScheduler.create();
+    private final InMemoryLockBackend store = InMemoryLockBackend.create(clock);
+    private final AtomicInteger finished = new AtomicInteger();
+
+    /** Outlasts the maximum hold time of the application's own locks. */
+    private final Mono<Long> deletion =
+            Mono.delay(Duration.ofMinutes(5), clock).doOnNext(count -> finished.incrementAndGet());
+
+    @BeforeEach
+    void startInTheMorning() {
+        clock.advanceTimeTo(Instant.parse("2027-01-02T08:00:00Z"));
+    }
+
+    @Test
+    void runsOncePerDayAcrossInstances() {
+        start("shop", deletion);
+        start("shop", deletion);
+        assertFinishedAfterHours(1, 1);
+
+        start("shop", deletion);
+        assertFinishedAfterHours(1, 1);
+        assertFinishedAfterHours(48, 3);
+    }
+
+    @Test
+    void cleansAServiceThatNeverRunsAtMidnight() {
+        Disposable yesterday = start("shop", deletion);
+        assertFinishedAfterHours(1, 1);
+        yesterday.dispose();
+        assertFinishedAfterHours(23, 1);
+
+        start("shop", deletion);
+        assertFinishedAfterHours(1, 2);
+    }
+
+    @Test
+    void repeatsACancelledRunAtTheNextStartup() {
+        Disposable stopped = start("shop", deletion);
+        clock.advanceTimeBy(Duration.ofMinutes(1));
+        stopped.dispose();
+        assertFinishedAfterHours(1, 0);
+
+        start("shop", deletion);
+        assertFinishedAfterHours(1, 1);
+    }
+
+    @Test
+    void staysScheduledAfterAFailure() {
+        AtomicInteger attempts = new AtomicInteger();
+        start(
+                "shop",
+                Mono.defer(() ->
+                        attempts.incrementAndGet() == 1 ? Mono.error(new IllegalStateException("denied")) : deletion));
+
+        assertFinishedAfterHours(1, 0);
+        assertFinishedAfterHours(24, 1);
+    }
+
+    @Test
+    void runsForEachApplicationOnOneStore() {
+        start("shop", deletion);
+        start("billing", deletion);
+
+        assertFinishedAfterHours(1, 2);
+    }
+
+    private Disposable start(String application, Mono<Long> work) {
+        LockClient locks = LockClient.create(store, LockClientOptions.defaults().scheduler(clock));
+        return new DailyFenceCleanup(Duration.ofDays(30))
+                .schedule(locks, DEFAULTS, application, "pod", work.flux())
+                .subscribe();
+    }
+
+    private void assertFinishedAfterHours(int hours, int runs) {
+        clock.advanceTimeBy(Duration.ofHours(hours));
+        assertThat(finished).hasValue(runs);
+    }
+}
