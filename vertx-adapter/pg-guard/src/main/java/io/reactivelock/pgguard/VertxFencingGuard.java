@@ -442,7 +442,7 @@ public final class VertxFencingGuard {
             Function<SqlConnection, Mono<T>> whileValid =
                     handle -> lease.isValid() ? statements.apply(handle) : Mono.empty();
             // A nested call commits its advance first, because the outer lease outlasts a rollback of the work. (A17)
-            if (isNested(lease)) {
+            if (KnownTurns.of(token) != null) {
                 Mono<T> write = guard.write(lease.name(), token, null, whileValid);
                 return afterAdvance(retry, lease, held -> writeUntilLost(held, write));
             }
@@ -464,14 +464,9 @@ public final class VertxFencingGuard {
         return leases.during(
                 lease,
                 held -> advance(held.name(), held.token())
-                        // a nested call cannot get another token
-                        .recover(error -> Future.failedFuture(isNested(held) ? error : retry.advanceFailed(error)))
+                        .recover(error -> Future.failedFuture(SqlGuard.advanceFailed(retry, held.token(), error)))
                         // if the lease has ended, withLock reports the loss
                         .<T>compose(done -> held.isValid() ? work.apply(held) : Future.succeededFuture()));
-    }
-
-    private static boolean isNested(VertxLease lease) {
-        return KnownTurns.of(lease.token()) != null;
     }
 
     private Future<Long> update(Update update, FencingToken token, String sql, Tuple parameters) {

@@ -270,16 +270,21 @@ public final class SqlGuard<C> {
                         observation.advanced(resource, token, since);
                         return work.apply(connection);
                     })
-                    .onErrorMap(StaleTokenException.class, stale -> {
-                        // Only a rejection of this resource before the work is a failed advance, which a new grant
-                        // may fix. A retry after any later rejection would run the work twice.
-                        if (hasBegun.get() || !stale.resource().equals(resource)) {
-                            return stale;
+                    // Only an error before the work is a failed advance. A later retry would run the work twice.
+                    .onErrorMap(error -> !hasBegun.get(), error -> {
+                        if (error instanceof StaleTokenException stale) {
+                            TokenFloors.refused(token, stale.highest());
                         }
-                        TokenFloors.refused(token, stale.highest());
-                        return grant.advanceFailed(stale);
+                        return grant.advanceFailed(error);
                     });
         });
+    }
+
+    /** Calls {@link GrantRetry#advanceFailed}, except for the rejection of a nested call, which cannot get a new token. */
+    public static Throwable advanceFailed(GrantRetry grant, FencingToken token, Throwable error) {
+        return error instanceof StaleTokenException && KnownTurns.of(token) != null
+                ? error
+                : grant.advanceFailed(error);
     }
 
     private <T> Mono<T> write(

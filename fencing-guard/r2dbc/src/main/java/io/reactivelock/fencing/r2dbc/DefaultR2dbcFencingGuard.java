@@ -85,7 +85,9 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
             LockClient locks, GrantRetry grant, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         return locks.<T>withLock(
                         grant.request(),
-                        lease -> lease.isReentry() ? writeNested(lease, work) : advanceAndWrite(grant, lease, work))
+                        lease -> lease.isReentry()
+                                ? writeNested(grant, lease, work)
+                                : advanceAndWrite(grant, lease, work))
                 .onErrorResume(error -> grant.failed(error, next -> acquireAndWrite(locks, next, work), Mono::error));
     }
 
@@ -99,10 +101,13 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     }
 
     /** Commits a nested call's advance first, because the outer lease outlasts a rollback of the work. (A17) */
-    private <T> Mono<T> writeNested(Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
+    private <T> Mono<T> writeNested(
+            GrantRetry grant, Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         Mono<Void> advance = lease.hasAdvanced(fence())
                 ? Mono.empty()
-                : advance(lease.name(), lease.token()).doOnSuccess(done -> lease.noteAdvanced(fence()));
+                : advance(lease.name(), lease.token())
+                        .doOnSuccess(done -> lease.noteAdvanced(fence()))
+                        .onErrorMap(error -> SqlGuard.advanceFailed(grant, lease.token(), error));
         return advance.then(write(lease.name(), lease.token(), whileValid(lease, work)));
     }
 

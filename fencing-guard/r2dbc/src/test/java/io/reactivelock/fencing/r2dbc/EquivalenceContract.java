@@ -9,11 +9,14 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.EquivalenceSubject.Transaction;
+import io.reactivelock.testservers.TcpFaults.Cut;
+import io.reactivelock.testservers.TcpProxy;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -251,15 +254,22 @@ public abstract class EquivalenceContract {
         FencingToken revoked = new FencingToken(granted(), Objects.requireNonNull(backend.held.get(request.name())));
         EquivalenceSubject impatient = guard.with(PATIENT.lockTimeout(Duration.ofMillis(50)));
 
-        assertThatThrownBy(() -> await(impatient.fenceOff(request.name(), granted())))
-                .isInstanceOfSatisfying(
-                        FencingGuardException.class,
-                        error -> assertThat(error.kind()).isEqualTo(FencingGuardException.Kind.TRANSIENT));
+        assertTransient(impatient.fenceOff(request.name(), granted()));
         finish(call);
 
         assertThat(await(guard.fenceOff(request.name(), granted()))).isTrue();
         assertStale(guard.write(request.name(), revoked, this::insert));
         assertThat(written()).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void connectionLossDuringTheAdvanceIsTransient(Form form) { // E9
+        assertTransientWhenCut(form, locks, request(form));
+        LockRequest nested = request(form).reentrant();
+        assertTransientWhenCut(form, within(acquire(nested)), nested);
+
+        assertThat(written()).isZero();
     }
 
     @ParameterizedTest
@@ -386,6 +396,29 @@ public abstract class EquivalenceContract {
 
     private static FencingToken token(long value) {
         return new FencingToken(value, new Holder(1, value));
+    }
+
+    private void assertTransientWhenCut(Form form, LockClient client, LockRequest request) {
+        try (TcpProxy proxy = guard.newProxy()) {
+            EquivalenceSubject distant = guard.behind(proxy).with(PATIENT);
+            try {
+                await(call(form, distant, locks, request(form), tx -> Mono.empty())); // opens the connection
+                proxy.refuse();
+                proxy.cutAfterRequestBytes(1, Cut.RESET);
+
+                assertTransient(call(form, distant, client, request, this::insert));
+            } finally {
+                distant.close();
+            }
+        }
+    }
+
+    private static void assertTransient(Mono<?> call) {
+        assertThatThrownBy(() -> await(call))
+                .isInstanceOfSatisfying(
+                        FencingGuardException.class,
+                        error -> assertThat(error.kind()).isEqualTo(FencingGuardException.Kind.TRANSIENT))
+                .matches(error -> !FencingException.hasUnknownOutcome(error), "has a known outcome");
     }
 
     private static void assertStale(Mono<Void> call) {

@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.testservers.TcpProxy;
 import java.util.Map;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
@@ -21,6 +22,12 @@ public interface EquivalenceSubject {
 
     /** Returns a guard with other options on the same pool. */
     EquivalenceSubject with(FencingGuardOptions options);
+
+    /** Starts a proxy that leads to the database. */
+    TcpProxy newProxy();
+
+    /** Returns a guard with one connection through the proxy. The caller closes it. */
+    EquivalenceSubject behind(TcpProxy proxy);
 
     Mono<Void> withLock(LockClient locks, LockRequest request, Function<FencingToken, Mono<Void>> work);
 
@@ -45,14 +52,25 @@ public interface EquivalenceSubject {
 
     /** Opens a subject on a database that no other test uses. */
     static <D extends GuardDatabase> EquivalenceSubject of(D database, GuardSubject.Driver<D> driver) {
-        return new Adapter(database, driver.open(database, database.host(), database.port(), 4, Map.of()));
+        return new Adapter<>(database, driver, driver.open(database, database.host(), database.port(), 4, Map.of()));
     }
 
     /** Adapts the subject of the other contracts. */
-    record Adapter(GuardDatabase database, GuardSubject guard) implements EquivalenceSubject {
+    record Adapter<D extends GuardDatabase>(D database, GuardSubject.Driver<D> driver, GuardSubject guard)
+            implements EquivalenceSubject {
         @Override
         public EquivalenceSubject with(FencingGuardOptions options) {
-            return new Adapter(database, guard.with(options));
+            return new Adapter<>(database, driver, guard.with(options));
+        }
+
+        @Override
+        public TcpProxy newProxy() {
+            return TcpProxy.to(database.host(), database.port());
+        }
+
+        @Override
+        public EquivalenceSubject behind(TcpProxy proxy) {
+            return new Adapter<>(database, driver, driver.open(database, proxy.host(), proxy.port(), 1, Map.of()));
         }
 
         @Override

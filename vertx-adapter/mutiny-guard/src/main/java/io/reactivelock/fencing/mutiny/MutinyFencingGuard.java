@@ -403,13 +403,11 @@ public final class MutinyFencingGuard {
     private Uni<Void> advanceOnce(MutinyLease held, GrantRetry retry) {
         return onCaller(Mono.deferContextual(context -> {
             Optional<Lease> lease = Lease.current(context, held.name());
-            Optional<Lease> nested = lease.filter(Lease::isReentry);
-            return nested.filter(own -> own.hasAdvanced(pool)).isPresent()
+            return lease.filter(own -> own.isReentry() && own.hasAdvanced(pool)).isPresent()
                     ? Mono.empty()
                     : guard.advance(held.name(), held.token())
                             .doOnSuccess(done -> lease.ifPresent(own -> own.noteAdvanced(pool)))
-                            // a nested call cannot get another token
-                            .onErrorMap(error -> nested.isPresent() ? error : retry.advanceFailed(error));
+                            .onErrorMap(error -> SqlGuard.advanceFailed(retry, held.token(), error));
         }));
     }
 

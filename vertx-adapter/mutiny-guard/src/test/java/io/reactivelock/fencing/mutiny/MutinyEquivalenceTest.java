@@ -16,9 +16,14 @@ import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.PostgresExtension;
+import io.reactivelock.testservers.TcpProxy;
 import io.smallrye.mutiny.Uni;
+import io.vertx.mutiny.sqlclient.Pool;
 import io.vertx.mutiny.sqlclient.SqlConnection;
 import io.vertx.mysqlclient.MySQLConnectOptions;
+import io.vertx.pgclient.PgConnectOptions;
+import io.vertx.sqlclient.PoolOptions;
+import io.vertx.sqlclient.SqlConnectOptions;
 import java.util.function.Function;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -62,9 +67,10 @@ class MutinyEquivalenceTest {
         }
     }
 
-    private record Subject(Shop shop, boolean isPostgres, FencingGuardOptions options) implements EquivalenceSubject {
+    private record Subject(Shop shop, Pool pool, Runnable closing, boolean isPostgres, FencingGuardOptions options)
+            implements EquivalenceSubject {
         Subject(Shop shop, boolean isPostgres) {
-            this(shop, isPostgres, FencingGuardOptions.defaults());
+            this(shop, shop.pool, shop::close, isPostgres, FencingGuardOptions.defaults());
         }
 
         static Subject onMySql(MySqlDatabase database) {
@@ -73,7 +79,22 @@ class MutinyEquivalenceTest {
 
         @Override
         public EquivalenceSubject with(FencingGuardOptions other) {
-            return new Subject(shop, isPostgres, other);
+            return new Subject(shop, pool, closing, isPostgres, other);
+        }
+
+        @Override
+        public TcpProxy newProxy() {
+            return TcpProxy.to(shop.database.getHost(), shop.database.getPort());
+        }
+
+        @Override
+        public EquivalenceSubject behind(TcpProxy proxy) {
+            SqlConnectOptions copy = isPostgres
+                    ? new PgConnectOptions((PgConnectOptions) shop.database)
+                    : new MySQLConnectOptions((MySQLConnectOptions) shop.database);
+            var distant = io.vertx.sqlclient.Pool.pool(
+                    shop.vertx, copy.setHost(proxy.host()).setPort(proxy.port()), new PoolOptions().setMaxSize(1));
+            return new Subject(shop, Pool.newInstance(distant), distant::close, isPostgres, options);
         }
 
         @Override
@@ -101,8 +122,8 @@ class MutinyEquivalenceTest {
         /** The Mutiny guard has no methods for operators, so this calls the implementation that all guards share. */
         @Override
         public Mono<Boolean> fenceOff(String resource, long upTo) {
-            ClientPool pool = new ClientPool(shop.pool.getDelegate(), !isPostgres);
-            return new SqlGuard<>(pool, new CallRunner<>(pool, options), LeaseLookup.IN_CONTEXT)
+            ClientPool driver = new ClientPool(pool.getDelegate(), !isPostgres);
+            return new SqlGuard<>(pool, new CallRunner<>(driver, options), LeaseLookup.IN_CONTEXT)
                     .fenceOff(resource, upTo);
         }
 
@@ -123,11 +144,11 @@ class MutinyEquivalenceTest {
 
         @Override
         public void close() {
-            shop.close();
+            closing.run();
         }
 
         private MutinyFencingGuard guard() {
-            return MutinyFencingGuard.create(shop.pool, options);
+            return MutinyFencingGuard.create(pool, options);
         }
 
         private static Uni<Void> run(Function<Transaction, Mono<Void>> work, SqlConnection connection) {

@@ -27,12 +27,14 @@ final class Shop implements AutoCloseable {
     static final boolean IS_VERTX_4 = Vertx.class.getResource("/io/vertx/core/impl/ContextInternal.class") != null;
 
     final Vertx vertx = Vertx.vertx();
+    final SqlConnectOptions database;
     final Pool pool;
     final MutinyFencingGuard guard;
     final Mutiny.SessionFactory factory;
     final FencedSessions sessions;
 
     Shop(SqlConnectOptions database, String... setUp) {
+        this.database = database;
         pool = Pool.newInstance(io.vertx.sqlclient.Pool.pool(vertx, database, new PoolOptions().setMaxSize(4)));
         for (String statement : setUp) {
             await(send(pool, statement));
