@@ -1,19 +1,23 @@
 spring:
   application.name: shop
-  main.banner-mode: off
-  sql.init.mode: always
+  data.redis.repositories.enabled: false
+  r2dbc.pool.max-acquire-time: 30s         # without a limit, requests pile up while the pool is full
 reactive-lock:
   defaults:
-    lease-time: 2s
     wait-time: 10s
+    max-hold: 1m                           # stops work that hangs
+  fencing.cleanup-age: 7d                  # deletes the fences of old orders once a day
+management.endpoints.web.exposure.include: health,prometheus
+---
+# Outside production, the application creates its own schema and shows its locks.
+spring:
+  config.activate.on-profile: "!production"
+  sql.init.mode: always
+reactive-lock:
   initialize-schema: always
-  fencing:
-    # the table itself rejects writes that bypass the guard
-    enforce:
-      product: "'item:' || sku"
+  fencing.enforce.product: "'item:' || sku"   # the table rejects writes without this lock
 management:
   endpoints.web.exposure.include: health,locks,metrics,prometheus
   endpoint:
     health.show-details: always
     locks.show-values: always
-logging.level.root: warn

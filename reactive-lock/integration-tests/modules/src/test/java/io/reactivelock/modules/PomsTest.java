@@ -75,6 +75,7 @@ class PomsTest {
                     && !folder.startsWith("reactive-lock/integration-tests")
                     && !folder.endsWith("/generated-tests")
                     && !folder.endsWith("/example")
+                    && !folder.endsWith("/demo")
                     && !folder.endsWith("/command");
         }
     }

@@ -1,30 +1,27 @@
 package io.reactivelock.spring.example;
 
 import io.reactivelock.spring.Locked;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import java.time.Instant;
+import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.stereotype.Component;
 import reactor.core.publisher.Mono;
 
-/** A job that every instance starts at 3 a.m. and only one instance runs. */
+/** A job that every instance triggers at 03:00 UTC, and only one instance runs. */
 @Component
 class NightlyInventory {
-    private static final Logger LOG = LoggerFactory.getLogger(NightlyInventory.class);
+    private final DatabaseClient database;
 
-    private final ProductRepository products;
-
-    NightlyInventory(ProductRepository products) {
-        this.products = products;
+    NightlyInventory(DatabaseClient database) {
+        this.database = database;
     }
 
-    /** Counts the remaining units. The minimum hold time stops an instance with a late clock from repeating the job. */
-    @Scheduled(cron = "${shop.inventory:0 0 3 * * *}")
-    @Locked(value = "nightly-inventory", onBusy = Locked.OnBusy.SKIP, leaseTime = "1m", holdAtLeast = "30s")
-    public Mono<Long> count() {
-        return products.findAll()
-                .map(Product::units)
-                .reduce(0L, Long::sum)
-                .doOnNext(units -> LOG.info("{} units are left", units));
+    /** Records the units in stock. */
+    @Scheduled(cron = "${shop.inventory:0 0 3 * * *}", zone = "UTC")
+    @Locked(name = "nightly-inventory", oncePerPeriod = true)
+    public Mono<Void> count() {
+        return database.sql("INSERT INTO inventory VALUES (:now, (SELECT coalesce(sum(units), 0) FROM product))")
+                .bind("now", Instant.now())
+                .then();
     }
 }

@@ -41,7 +41,7 @@ class WebDemoTest {
     }
 
     /** Picks ports below the ephemeral range, because the second is bound only after the first instance has started. */
-    private static int twoFreePorts() {
+    static int twoFreePorts() {
         while (true) {
             int port = ThreadLocalRandom.current().nextInt(15_000, 32_000);
             try (ServerSocket first = new ServerSocket(port);

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.example;
 
+import io.reactivelock.testservers.Orphans;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
@@ -28,8 +29,7 @@ final class ShopProcess implements AutoCloseable {
         http = WebClient.create("http://localhost:" + port);
     }
 
-    /** Starts an instance that shares this process's standard output and error. */
-    static ShopProcess start(int port, Map<String, String> settings) {
+    static ShopProcess start(int port, Map<String, String> settings, Redirect output) {
         List<String> line = new ArrayList<>(List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",
@@ -42,9 +42,10 @@ final class ShopProcess implements AutoCloseable {
         settings.forEach((name, value) -> line.add("--" + name + "=" + value));
         try {
             Process process = new ProcessBuilder(line)
-                    .redirectOutput(Redirect.INHERIT)
-                    .redirectError(Redirect.INHERIT)
+                    .redirectOutput(output)
+                    .redirectError(output)
                     .start();
+            Orphans.prevent(process.toHandle());
             return new ShopProcess(process, port);
         } catch (IOException e) {
             throw new UncheckedIOException("could not start the shop process", e);
@@ -86,6 +87,13 @@ final class ShopProcess implements AutoCloseable {
     /** Resumes the process. */
     Mono<Void> goOn() {
         return ProcessSignal.CONT.send(process.pid());
+    }
+
+    /** Starts a graceful shutdown, and completes when the process has exited. */
+    Mono<Void> shutDown() {
+        return Mono.fromRunnable(process::destroy)
+                .then(Mono.fromFuture(process::onExit))
+                .then();
     }
 
     /** Kills the process, even if it is paused. */

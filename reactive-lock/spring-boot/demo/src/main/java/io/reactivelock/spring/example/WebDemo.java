@@ -4,6 +4,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.io.PrintStream;
+import java.lang.ProcessBuilder.Redirect;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -35,7 +36,7 @@ final class WebDemo implements Callable<Integer> {
     private static final int UNITS = 150;
     private static final String STOP_AT_SALE = "10";
 
-    /** Longer than the lease time in application.yml, so that other buyers get the lock. */
+    /** Longer than the lease time in application-demo.yml, so that other buyers get the lock. */
     private static final Duration PAUSE = Duration.ofSeconds(4);
 
     private static final Duration PATIENCE = Duration.ofMinutes(10);
@@ -84,6 +85,7 @@ final class WebDemo implements Callable<Integer> {
                     "Two instances of a shop are starting, on %s and %s.%n",
                     redis.description(), postgres.description());
             Map<String, String> settings = new TreeMap<>(Map.of(
+                    "spring.profiles.active", "demo",
                     "spring.data.redis.url", redis.uri(),
                     "spring.r2dbc.url", postgres.r2dbcUrl(),
                     "spring.r2dbc.username", postgres.username(),
@@ -127,7 +129,7 @@ final class WebDemo implements Callable<Integer> {
     }
 
     private ShopProcess open(int at, Map<String, String> settings) {
-        ShopProcess shop = opened(ShopProcess.start(at, settings));
+        ShopProcess shop = opened(ShopProcess.start(at, settings, Redirect.INHERIT));
         shop.opened().block(PATIENCE);
         return shop;
     }

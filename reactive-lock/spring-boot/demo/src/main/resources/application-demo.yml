@@ -1,0 +1,3 @@
+spring.main.banner-mode: off
+reactive-lock.defaults.lease-time: 2s
+logging.level.root: warn
