@@ -8,11 +8,14 @@ import io.reactivelock.LockObserver.JobOutcome;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.JobRun.Outcome;
 import io.reactivelock.shared.internal.RefusableLease;
+import io.reactivelock.shared.internal.RefusedGrantException;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -104,16 +107,31 @@ public final class JobTrigger {
                 });
     }
 
-    /** The work may not need the database, so it starts anyway when half of the time for retries has passed. */
+    /**
+     * The work may not need the database, so it starts anyway after half of the time for retries, or a tenth of its
+     * maximum hold time. Only a rejected token and a shutdown fail the claim.
+     */
     private Mono<Void> awaitDatabase(Mono<Void> advance) {
-        Duration limit = window.remaining().dividedBy(2);
+        Duration half = window.remaining().dividedBy(2);
+        Duration limit = job.request
+                .maxHold()
+                .map(hold -> hold.dividedBy(10))
+                .filter(tenth -> tenth.compareTo(half) < 0)
+                .orElse(half);
         if (limit.toSeconds() < 1) {
             return Mono.empty(); // such a limit could cancel a healthy call
         }
+        BooleanSupplier isClosing = job.host.isClosing();
+        Mono<Long> closing = Mono.delay(Duration.ofSeconds(1), job.clock)
+                .repeat(() -> !isClosing.getAsBoolean())
+                .last();
         return window.retry(() -> advance)
+                .timeout(closing, Mono.error(() -> new CancellationException("the application is shutting down")))
                 .timeout(limit, job.clock)
-                .onErrorResume(e -> !job.host.isClosing().getAsBoolean(), e -> {
-                    LOG.debug(job + " leaves the advance of its fence to its first statement", e);
+                .onErrorResume(e -> !(e instanceof RefusedGrantException) && !isClosing.getAsBoolean(), e -> {
+                    LOG.warn(
+                            job + " could not advance its fence, and leaves that to its first statement. If it needs no"
+                                    + " database, set fenced = FALSE: " + e);
                     return Mono.empty();
                 });
     }

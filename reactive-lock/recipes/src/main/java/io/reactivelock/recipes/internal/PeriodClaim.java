@@ -79,7 +79,10 @@ final class PeriodClaim {
 
     private Mono<Boolean> begin(Lease lease, Optional<LockNote> lastRun, Mono<Void> preparation) {
         if (lastRun.filter(this::isUnrecordedRun).isPresent()) {
-            return Mono.just(false);
+            // A run just before the scheduled time may also be a late run of the previous period.
+            return lastRun.orElseThrow().since().toEpochMilli() < period
+                    ? unknown("may have run this period")
+                    : Mono.just(false);
         }
         lastRun.ifPresent(job.lastRun::warnIfUnfinished);
         long early = period - job.now();

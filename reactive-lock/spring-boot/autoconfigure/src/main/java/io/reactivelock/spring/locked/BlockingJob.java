@@ -4,7 +4,9 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.recipes.internal.JobTrigger;
+import io.reactivelock.shared.internal.RefusedGrantException;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 
@@ -42,12 +44,27 @@ record BlockingJob(
 
     private Optional<Object> attempt(JobTrigger trigger) throws Throwable {
         try {
-            return scope.run(trigger.limit(request), lease -> runIfClaimed(trigger, lease));
+            return runAboveFence(trigger, trigger.limit(request), true);
         } catch (RuntimeException e) {
             if (!trigger.recoversFrom(e)) {
                 throw e;
             }
             return Optional.empty();
+        }
+    }
+
+    /** Acquires the lock once more if the fence rejects the token before the period is recorded. */
+    private Optional<Object> runAboveFence(JobTrigger trigger, LockRequest terms, boolean mayRepeat) throws Throwable {
+        try {
+            return scope.run(terms, lease -> runIfClaimed(trigger, lease));
+        } catch (RefusedGrantException e) {
+            if (!(e.getCause() instanceof StaleTokenException stale) || !trigger.isPending()) {
+                throw e;
+            }
+            if (!mayRepeat) {
+                throw stale;
+            }
+            return runAboveFence(trigger, terms.tokenAbove(stale.highest()), false);
         }
     }
 
@@ -62,7 +79,7 @@ record BlockingJob(
     }
 
     private Optional<Object> runIfClaimed(JobTrigger trigger, Lease lease) throws Throwable {
-        if (!BlockingCalls.awaitUninterruptibly(trigger.claim(lease, scope.deferredAdvance(lease)))
+        if (!BlockingCalls.awaitUninterruptibly(trigger.claim(lease, scope.deferredAdvance(request, lease)))
                 .orElseThrow()) {
             return Optional.empty();
         }

@@ -3,6 +3,9 @@ package io.reactivelock.spring.shapes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -57,6 +60,24 @@ class JdbcJobTest {
                 },
                 "sku=" + sku);
         refusals.set(2);
+
+        shop.context().getBean(Report.class).write(shop.sale("plain", sku));
+
+        assertThat(main.sold("plain", sku)).isOne();
+    }
+
+    @Test
+    @DisplayName("D4: gets a token above the fence before it records the period")
+    void runsAfterItsFenceWasRaised() {
+        shop.start(
+                beans -> {
+                    JdbcShop.primary(beans, () -> shop.pool(main));
+                    beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+                },
+                "sku=" + sku);
+        JdbcFencingGuard.create(main.driver())
+                .advance("job:" + sku, new FencingToken(1L << 60, new Holder(1, 1)))
+                .block(Site.PATIENCE);
 
         shop.context().getBean(Report.class).write(shop.sale("plain", sku));
 
