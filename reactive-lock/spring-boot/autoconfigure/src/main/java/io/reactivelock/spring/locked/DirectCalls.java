@@ -4,6 +4,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import reactor.util.Loggers;
  * which ends with the last of them, so that an instance with a schedule can take over. Thread-safe. (I12)
  *
  * <p>The application may call the method on every instance, from a scheduler of its own. Such work must stay on one
- * instance, so the first instance that is called keeps a second lock until shutdown, and the others skip their calls.
+ * instance, so the first instance that runs it keeps a second lock until shutdown, and the others skip their calls.
  */
 final class DirectCalls {
     static final String LOCK_SUFFIX = ":direct-calls";
@@ -34,6 +35,7 @@ final class DirectCalls {
     private final Scheduler clock;
     private final Disposable.Swap secondLockHold = Disposables.swap();
     private final Sinks.Empty<Void> cancelled = Sinks.empty();
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
     private volatile @Nullable Lease secondLease;
 
     // Guarded by this
@@ -68,7 +70,7 @@ final class DirectCalls {
             latest = attempt;
         }
         previousEnded
-                .then(Mono.defer(this::holdSecondLock).flatMap(held -> lead.apply(attempt)))
+                .then(run(attempt))
                 .takeUntilOther(cancelled.asMono())
                 .subscribeOn(clock) // the locks must not belong to the caller's thread or transaction
                 .doFinally(signal -> attempt.end())
@@ -79,6 +81,25 @@ final class DirectCalls {
                                         + " a call that has not started is skipped",
                                 e));
         return attempt;
+    }
+
+    /** Keeps the second lock only if the attempt has led, so that a skipped call excludes no other instance. */
+    private Mono<Lease> run(Attempt attempt) {
+        return Mono.defer(this::holdSecondLock)
+                .switchIfEmpty(Mono.fromRunnable(this::warnOfSkippedCalls))
+                .delayUntil(held -> lead.apply(attempt))
+                .delayUntil(held -> attempt.hasLed ? Mono.empty() : held.release());
+    }
+
+    private void warnOfSkippedCalls() {
+        if (!hasWarned.getAndSet(true)) {
+            LOG.warn(
+                    "Election '{}': direct calls are skipped here while another instance holds the lock '{}' for its"
+                            + " own. That is expected if every instance calls the method. In tests, give each context"
+                            + " its own locks with @AutoConfigureReactiveLock, or close it with @DirtiesContext",
+                    name,
+                    name + LOCK_SUFFIX);
+        }
     }
 
     /** Emits the lease of the second lock, or completes empty if another instance holds it. */
@@ -108,6 +129,7 @@ final class DirectCalls {
         private final Sinks.Empty<Void> decided = Sinks.empty();
         private final Sinks.Empty<Void> unused = Sinks.empty();
         private final Sinks.Empty<Void> ended = Sinks.empty();
+        private volatile boolean hasLed;
         private volatile boolean hasEnded;
 
         // Guarded by DirectCalls.this
@@ -120,7 +142,11 @@ final class DirectCalls {
 
         /** Lets the calls start, and completes when the last one has ended. */
         Mono<Void> runCalls() {
-            return Mono.fromRunnable(decided::tryEmitEmpty).then(unused.asMono());
+            return Mono.defer(() -> {
+                hasLed = true;
+                decided.tryEmitEmpty();
+                return unused.asMono();
+            });
         }
 
         private void end() {

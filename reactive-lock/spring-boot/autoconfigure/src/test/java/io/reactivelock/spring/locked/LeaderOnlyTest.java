@@ -383,6 +383,16 @@ class LeaderOnlyTest {
     }
 
     @Test
+    void aSkippedDirectCallExcludesNoOtherInstance() {
+        AnnotationConfigApplicationContext worker = start(Scheduling.class, Report.class);
+        assertThat(start(Report.class).getBean(Report.class).token()).isEmpty();
+
+        worker.close();
+
+        assertThat(start(Report.class).getBean(Report.class).token()).isPresent();
+    }
+
+    @Test
     void leadsOnlyForTheDurationOfADirectCall() {
         Report web = start(Report.class).getBean(Report.class);
         fence.check(Fence.RAISED);
@@ -395,13 +405,15 @@ class LeaderOnlyTest {
 
     @Test
     @DisplayName("I12: keeps direct calls on one instance, as an application with its own scheduler expects")
-    void keepsDirectCallsOnOneInstance() {
+    @ExtendWith(OutputCaptureExtension.class)
+    void keepsDirectCallsOnOneInstance(CapturedOutput output) {
         AnnotationConfigApplicationContext first = start(Report.class);
         Report second = start(Report.class).getBean(Report.class);
 
         assertThat(first.getBean(Report.class).token()).isPresent();
         time.advanceTimeBy(Duration.ofMinutes(5));
         assertThat(second.token()).isEmpty();
+        assertThat(output).contains("another instance holds the lock 'billing:direct-calls'");
 
         first.close();
         assertThat(second.token()).isPresent();
