@@ -35,14 +35,22 @@ public final class LeaderOnlyAutoConfiguration {
     /** Identifies the instance by {@code HOSTNAME}, the pod name in Kubernetes, or else by a random UUID. */
     @Bean
     @Lazy
-    @ConditionalOnMissingBean
+    @ConditionalOnMissingBean(value = LeaderElection.class, name = "leaderElection")
     static LeaderElection leaderElection(LockClient locks, Environment environment) {
         return LeaderElection.create(locks, environment.resolvePlaceholders("${HOSTNAME:${random.uuid:instance}}"));
     }
 
+    /** Replaces the bean above if the application has given its name to a bean of another type. */
+    @Bean
+    @Lazy
+    @ConditionalOnMissingBean
+    static LeaderElection reactiveLockLeaderElection(LockClient locks, Environment environment) {
+        return leaderElection(locks, environment);
+    }
+
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LeaderTerms leaderTerms(ConfigurableListableBeanFactory beans) {
+    static LeaderTerms reactiveLockLeaderTerms(ConfigurableListableBeanFactory beans) {
         return new LeaderTerms(beans);
     }
 
@@ -54,7 +62,7 @@ public final class LeaderOnlyAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DefaultPointcutAdvisor leaderOnlyAdvisor(LeaderTerms terms) {
+    static DefaultPointcutAdvisor reactiveLockLeaderOnlyAdvisor(LeaderTerms terms) {
         MethodInterceptor advice = terms::invoke;
         DefaultPointcutAdvisor advisor =
                 new DefaultPointcutAdvisor(new AnnotationMatchingPointcut(null, LeaderOnly.class, true), advice);

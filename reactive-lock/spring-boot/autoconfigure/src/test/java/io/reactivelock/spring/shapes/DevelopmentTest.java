@@ -7,6 +7,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.pools.PoolState;
@@ -174,6 +175,16 @@ class DevelopmentTest {
             shop.sales().transactional("a", () -> shop.sql().execute("SELECT 1"));
 
             assertThat(output).contains("The tables [item] are not enforced");
+        }
+    }
+
+    @Test
+    void leavesTheNameLeaderElectionToTheApplicationsOwnBean() {
+        try (ConfigurableApplicationContext context = Applications.start(
+                beans -> beans.registerBean("leaderElection", String.class, () -> "own"),
+                "reactive-lock.store=memory")) {
+            assertThat(context.getBean("leaderElection")).isEqualTo("own");
+            assertThat(context.getBeansOfType(LeaderElection.class)).hasSize(1);
         }
     }
 }
