@@ -4,11 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.internal.DailyFenceCleanup;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -21,6 +24,13 @@ class DailyFenceCleanupTest {
 
     private final VirtualTimeScheduler clock = VirtualTimeScheduler.create();
     private final InMemoryLockBackend store = InMemoryLockBackend.create(clock);
+    private final List<LockObserver.ObservedJob> observed = new ArrayList<>();
+    private final LockObserver observer = new LockObserver() {
+        @Override
+        public void jobScheduled(ObservedJob job) {
+            observed.add(job);
+        }
+    };
     private final AtomicInteger finished = new AtomicInteger();
 
     /** Outlasts the maximum hold time of the application's own locks. */
@@ -55,6 +65,14 @@ class DailyFenceCleanupTest {
     }
 
     @Test
+    void reportsTheRunAtStartupAsASuccess() {
+        start("shop", deletion);
+        assertFinishedAfterHours(1, 1);
+
+        assertThat(observed.get(0).lastSuccess()).contains(Instant.parse("2027-01-02T08:05:00Z"));
+    }
+
+    @Test
     void repeatsACancelledRunAtTheNextStartup() {
         Disposable stopped = start("shop", deletion);
         clock.advanceTimeBy(Duration.ofMinutes(1));
@@ -86,7 +104,8 @@ class DailyFenceCleanupTest {
     }
 
     private Disposable start(String application, Mono<Long> work) {
-        LockClient locks = LockClient.create(store, LockClientOptions.defaults().scheduler(clock));
+        LockClient locks = LockClient.create(
+                store, LockClientOptions.defaults().scheduler(clock).observer(observer));
         return new DailyFenceCleanup(Duration.ofDays(30))
                 .schedule(locks, DEFAULTS, application, "pod", work.flux())
                 .subscribe();

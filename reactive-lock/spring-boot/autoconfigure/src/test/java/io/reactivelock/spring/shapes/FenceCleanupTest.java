@@ -64,6 +64,7 @@ class FenceCleanupTest {
                 "spring.main.lazy-initialization=true");
 
         assertThat(site.number(FENCES)).isOne();
+        assertThat(log).contains("Set spring.application.name");
     }
 
     @Test
