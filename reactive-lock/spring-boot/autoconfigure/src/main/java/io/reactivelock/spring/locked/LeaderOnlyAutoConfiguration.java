@@ -62,7 +62,7 @@ public final class LeaderOnlyAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DefaultPointcutAdvisor reactiveLockLeaderOnlyAdvisor(LeaderTerms terms) {
+    static DefaultPointcutAdvisor leaderOnlyAdvisor(LeaderTerms terms) {
         MethodInterceptor advice = terms::invoke;
         DefaultPointcutAdvisor advisor =
                 new DefaultPointcutAdvisor(new AnnotationMatchingPointcut(null, LeaderOnly.class, true), advice);
