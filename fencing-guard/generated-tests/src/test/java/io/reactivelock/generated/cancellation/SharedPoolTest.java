@@ -211,11 +211,19 @@ class SharedPoolTest extends VirtualTimeFixture {
                         Connection::close)
                 .next();
 
-        for (Mono<Void> write : List.of(insert(fenced), firstCount.then())) {
-            assertThat(locked(leaveATransactionOpen().then(write)).toFuture())
+        Mono<Void> write = leaveATransactionOpen().then(insert(fenced));
+
+        for (Mono<Void> call : List.of(
+                locked(write),
+                locked(leaveATransactionOpen().then(firstCount).then()),
+                locks.<Void>withLock(
+                        Bank.ACCOUNT,
+                        lease -> guard.advance(lease.name(), lease.token()).then(write)))) {
+            assertThat(call.toFuture())
                     .failsWithin(Patience.LIMIT)
                     .withThrowableThat()
-                    .withCauseInstanceOf(FencingGuardException.class)
+                    .havingRootCause()
+                    .isInstanceOf(FencingGuardException.class)
                     .withMessageContaining("a write was rolled back");
         }
         assertThat(bookings()).isEmpty();
@@ -228,7 +236,8 @@ class SharedPoolTest extends VirtualTimeFixture {
     void warnsOfAForeignTransaction(Pair pair) throws SQLException {
         open(pair);
         LockClient inDatabase = LockClient.create(store());
-        Mono<Void> read = Mono.usingWhen(fenced, connection -> execute(connection, "SELECT 1"), Connection::close);
+        Mono<Void> read = Mono.usingWhen(
+                fenced, connection -> execute(connection, "SELECT n FROM contended FOR UPDATE"), Connection::close);
 
         for (Mono<?> call : List.of(
                 leaveATransactionOpen().then(locked(Mono.empty())),
@@ -240,6 +249,24 @@ class SharedPoolTest extends VirtualTimeFixture {
             assertThat(log.getErrContent()).containsOnlyOnce(WARNING);
         }
         await("the end of the store", inDatabase.close());
+    }
+
+    @Test
+    @DisplayName("G7: a transaction that manual-commit mode or a savepoint has begun is rolled back too")
+    void rollsBackAnImplicitTransaction() throws SQLException {
+        open(new Pair(Server.POSTGRESQL, "r2dbc-postgresql"));
+
+        await(
+                "manual-commit mode",
+                Mono.usingWhen(unlocked, tx -> Mono.from(tx.setAutoCommit(false)), Connection::close)
+                        .then(insert(unlocked)));
+        assertThat(bookings()).hasSize(1);
+        await(
+                "a savepoint",
+                Mono.usingWhen(unlocked, tx -> Mono.from(tx.createSavepoint("first")), Connection::close)
+                        .then(insert(unlocked)));
+
+        assertThat(bookings()).containsExactly("1", "1");
     }
 
     private LockBackend store() {

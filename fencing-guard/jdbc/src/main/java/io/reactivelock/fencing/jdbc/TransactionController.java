@@ -156,7 +156,7 @@ final class TransactionController {
         }
         if (statement.has(StatementKind.BEGIN) || statement.ends() || !delegate.getAutoCommit()) {
             origin = Origin.ADOPTED;
-        } else if (statement.mayWrite()) {
+        } else if (statement.isWrite()) {
             throw FencedTransaction.rejection(
                     Objects.requireNonNull(current).leases(),
                     "an earlier borrower has left a transaction open on this connection, so the write would never"

@@ -220,14 +220,9 @@ public final class ApplicationTransaction<C> {
      * unusable, or the work was cancelled.
      */
     public void warnOfOpenWrites() {
-        if (mayHaveWritten() && !isUnusable() && !chain.isCancelled()) {
+        if (state == State.MAY_HAVE_WRITTEN && !isUnusable() && !chain.isCancelled()) {
             warnOfRollbackAtClose(description);
         }
-    }
-
-    /** Returns whether a rollback may undo a write whose caller has seen no error from the guard. */
-    public boolean mayHaveWritten() {
-        return state == State.MAY_HAVE_WRITTEN;
     }
 
     /** Logs that {@code close()} rolls back. Some pools commit at that point, and a program may rely on it. */

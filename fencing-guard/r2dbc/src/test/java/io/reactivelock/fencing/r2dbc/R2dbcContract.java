@@ -130,6 +130,20 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
     }
 
     @Test
+    void lockAndWriteKeepsNoMinimumHoldAfterAFailedAdvance() { // C10
+        LockClient locks = LockClient.create(InMemoryLockBackend.create());
+        LockRequest job =
+                LockRequest.of(resource).leaseTime(Duration.ofHours(1)).holdAtLeast(Duration.ofHours(1));
+        R2dbcFencingGuard withoutSchema = ((R2dbcSubject) single(empty())).guard();
+
+        assertThat(failure(withoutSchema.lockAndWrite(locks, job, connection -> Mono.empty())))
+                .isInstanceOf(FencingException.class);
+
+        assertThat(await(locks.tryAcquire(job))).isNotNull();
+        await(locks.close());
+    }
+
+    @Test
     void workWithManyValuesRunsToItsEnd() {
         await(r2dbc.advance(resource, first));
 

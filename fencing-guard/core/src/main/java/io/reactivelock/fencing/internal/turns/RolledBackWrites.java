@@ -1,33 +1,47 @@
 package io.reactivelock.fencing.internal.turns;
 
-import io.reactivelock.FencingToken;
-import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.shared.internal.KnownTokens;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
- * Records the leases under which a write seemed to run in auto-commit, but joined a transaction that an earlier
- * borrower had left open, and was rolled back with it. The locked call then fails instead of the connection's close,
- * whose error could be ignored, or could replace the work's own error. (E5)
+ * Fails one locked call if a write seemed to run in auto-commit, but joined a transaction that an earlier borrower had
+ * left open, and is rolled back with it. An error from the connection's close would not suffice: an operator such as
+ * {@code next()} does not wait for it, and it would replace the work's own error. (E5)
  */
 public final class RolledBackWrites {
-    private static final Object FACT = new Object();
+    private volatile @Nullable FencingGuardException failure;
 
-    private RolledBackWrites() {}
-
-    public static void record(FencingToken token) {
-        KnownTokens.addFact(token, FACT);
+    public Context putInto(Context context) {
+        return context.put(RolledBackWrites.class, this);
     }
 
-    /** Throws if a write under this lease was rolled back. */
-    public static void requireNone(Lease lease) {
-        if (KnownTokens.factsOf(lease.token()).contains(FACT)) {
-            throw new FencingGuardException(
-                    FencingGuardException.Kind.PERMANENT,
-                    "lock '" + FencingGuardException.excerpt(lease.name()) + "': a write was rolled back, because the"
-                            + " pool handed out a connection with an open transaction; other writes may have committed;"
-                            + " commit or roll back before you close a connection",
-                    null);
+    /** Throws if one of this call's writes was rolled back. */
+    public void requireNone() {
+        FencingGuardException reported = failure;
+        if (reported != null) {
+            throw reported;
         }
+    }
+
+    /**
+     * Reports a write to the borrower's locked call at once. If there is no such call, as under a leader's lease, the
+     * returned Mono fails instead.
+     */
+    public static Mono<Void> report(ContextView borrower, String lockName) {
+        FencingGuardException error = new FencingGuardException(
+                FencingGuardException.Kind.PERMANENT,
+                "lock '" + FencingGuardException.excerpt(lockName) + "': a write was rolled back, because the pool"
+                        + " handed out a connection with an open transaction; other writes may have committed; commit"
+                        + " or roll back before you close a connection",
+                null);
+        RolledBackWrites call = borrower.getOrDefault(RolledBackWrites.class, null);
+        if (call == null) {
+            return Mono.error(error);
+        }
+        call.failure = error;
+        return Mono.empty();
     }
 }

@@ -25,8 +25,10 @@ final class MySqlColumnDefaults {
     /** Tries to add missing defaults. The procedure limits its own wait, which a short reply timeout must not cut off. */
     static Mono<Void> add(MonitoredSession<?> session, MySqlErrors errors) {
         return ifMissing(session)
-                .flatMap(missing -> session.sendWithoutTimeout(
-                                MySqlFenceSql.UNLIMITED + "CALL fencing_guard_set_defaults()")
+                .flatMap(missing -> MySqlDdlSettings.restoring(
+                                session,
+                                session.sendWithoutTimeout(
+                                        MySqlFenceSql.UNLIMITED + "CALL fencing_guard_set_defaults()"))
                         .onErrorComplete(errors::isRejection)
                         .then(warnIfMissing(session)));
     }

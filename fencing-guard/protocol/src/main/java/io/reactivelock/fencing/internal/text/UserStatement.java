@@ -107,6 +107,11 @@ public record UserStatement(
         return weight.compareTo(StatementKind.QUERY) >= 0;
     }
 
+    /** Like {@link #mayWrite}, but false for a query that only locks rows or calls a function. */
+    public boolean isWrite() {
+        return weight.compareTo(StatementKind.WRITE) >= 0;
+    }
+
     /** Returns whether one of the statements explicitly commits or rolls back. A procedure does not count. */
     public boolean ends() {
         return has(StatementKind.COMMIT) || has(StatementKind.ROLLBACK);

@@ -9,6 +9,7 @@ import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.OptionalSteps;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
+import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.fencing.r2dbc.internal.BarrierHandler.Origin;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.ReplyTimeouts;
@@ -248,15 +249,15 @@ final class FencedR2dbcConnection {
     private Mono<Void> closeOnce() {
         isClosed = true;
         leakDetector.stop();
-        if (!isCancelled) {
-            controller.reportLostWrites();
-        }
         // This is the usual case after a commit: nothing is left to wait for, and no later request can start.
         if (queue.runIfIdle(() -> isReleased = true)
                 && !controller.needsRollback()
                 && OptionalSteps.isNothing(controller.barrier().closeNow())) {
             return release(controller.mustDiscardConnection());
         }
+        Mono<Void> outcome = !isCancelled && controller.losesWriteAtClose()
+                ? RolledBackWrites.report(leases.context(), leases.tokens().firstKey())
+                : Mono.empty();
         Mono<Void> cleanup = queue.run(() -> {
             isReleased = true;
             return controller.beforeClose(isCancelled);
@@ -265,7 +266,8 @@ final class FencedR2dbcConnection {
                 .limit(cleanup)
                 .then(Mono.fromSupplier(controller::mustDiscardConnection))
                 .onErrorReturn(true)
-                .flatMap(this::release);
+                .flatMap(this::release)
+                .then(outcome);
     }
 
     private Mono<Void> release(boolean mustDiscard) {

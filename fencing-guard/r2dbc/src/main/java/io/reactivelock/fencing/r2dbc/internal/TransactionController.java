@@ -14,7 +14,6 @@ import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.fencing.postgresql.FenceErrors;
 import io.reactivelock.sql.internal.ForeignTransactions;
 import io.reactivelock.sql.internal.MySqlSessions;
@@ -96,6 +95,8 @@ final class TransactionController {
 
     /** Whether the application has begun, committed or rolled back, and so does not rely on auto-commit. */
     private volatile boolean isDemarcated;
+
+    private volatile boolean hasWritten;
 
     /** Whether the application has declared the open transaction read-only. */
     private volatile boolean isReadOnly;
@@ -189,6 +190,9 @@ final class TransactionController {
 
     /** Prepares the session for a statement, and treats {@code SET autocommit} like {@link #setAutoCommit}. */
     Mono<Void> beforeStatement(UserStatement statement) {
+        if (statement.isWrite()) {
+            hasWritten = true;
+        }
         return OptionalSteps.then(prepare(statement), () -> {
             Boolean autoCommit = statement.autoCommit();
             return autoCommit == null ? Mono.empty() : switchAutoCommit(autoCommit);
@@ -462,11 +466,9 @@ final class TransactionController {
         isDemarcated = true;
     }
 
-    /** Fails the locked call if the close will roll back a write that the application took for an auto-commit. (E5) */
-    void reportLostWrites() {
-        if (isForeign && !isDemarcated && current.mayHaveWritten()) {
-            leases.tokens().values().forEach(RolledBackWrites::record);
-        }
+    /** Returns whether the close will roll back a write that the application took for an auto-commit. (E5) */
+    boolean losesWriteAtClose() {
+        return isForeign && !isDemarcated && hasWritten && current.rollbackCause() == null;
     }
 
     /** Warns if the transaction that the guard rolls back belongs to an earlier borrower. */

@@ -24,7 +24,7 @@ public final class UnlockedAcquisition extends Mono<Connection> {
     /**
      * Wraps a pool's request.
      *
-     * @param runner supplies the time limit and the dialect for the cleanup; it is only called after a cancellation
+     * @param runner supplies the time limit and the dialect for the cleanup
      */
     public UnlockedAcquisition(Publisher<? extends Connection> request, Supplier<CallRunner<Connection>> runner) {
         this.request = request;

@@ -52,6 +52,9 @@ final class UnlockedConnection implements InvocationHandler {
     /** Completes when the connection is back in its pool. It is null while the borrower may use the connection. */
     private volatile @Nullable Mono<Void> release;
 
+    /** Whether a savepoint or manual-commit mode has begun a transaction, which the pool's close would not roll back. */
+    private volatile boolean isImplicit;
+
     // Guarded by this
     private boolean isTakenBack;
 
@@ -75,8 +78,12 @@ final class UnlockedConnection implements InvocationHandler {
                 case "rollbackTransaction" -> Mono.defer(this::rollBack);
                 case "close" -> Mono.defer(this::close);
                 case "isAutoCommit" -> release != null || delegate.isAutoCommit();
-                case "createStatement", "createBatch", "createSavepoint", "setAutoCommit" ->
-                    invokeUnlessReleased(method, arguments);
+                case "createSavepoint" -> beginImplicitly(request(method, arguments));
+                case "setAutoCommit" ->
+                    Boolean.TRUE.equals(arguments[0])
+                            ? request(method, arguments)
+                            : beginImplicitly(request(method, arguments));
+                case "createStatement", "createBatch" -> invokeUnlessReleased(method, arguments);
                 default -> method.invoke(delegate, arguments);
             };
         } catch (InvocationTargetException e) {
@@ -116,6 +123,10 @@ final class UnlockedConnection implements InvocationHandler {
                 return begin;
             }
         });
+    }
+
+    private Mono<Void> beginImplicitly(Mono<Void> request) {
+        return Mono.defer(() -> state == State.IDLE ? begin(request).doFirst(() -> isImplicit = true) : request);
     }
 
     private Mono<Void> commit(Mono<Void> request) {
@@ -159,7 +170,7 @@ final class UnlockedConnection implements InvocationHandler {
 
     private synchronized Mono<Void> close() {
         if (release == null) {
-            boolean isSettled = state == State.IDLE || state == State.OPEN;
+            boolean isSettled = state == State.IDLE || (state == State.OPEN && !isImplicit);
             release = (isSettled ? Mono.defer(() -> Mono.from(delegate.close())) : rollBackAndRelease()).cache();
         }
         return release;
