@@ -211,7 +211,7 @@ public abstract class EquivalenceContract {
     /** The server terminates the outer transaction, as it does for a paused holder. The client has not noticed yet. */
     @ParameterizedTest
     @EnumSource
-    void callForAnotherLockIsRejectedAfterATakeoverIfTheGuardChecksOuterLeases(Form form) { // E23
+    void callForAnotherLockIsRejectedAfterATakeoverIfTheGuardChecksOuterLeases(Form form) {
         LockRequest outer = request(form);
         LockRequest inner = request(form);
         String terminate =
