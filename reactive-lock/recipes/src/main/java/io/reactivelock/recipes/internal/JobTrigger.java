@@ -46,6 +46,7 @@ public final class JobTrigger {
     private volatile boolean isSkipped;
     private volatile boolean hasAttemptFailed;
     private volatile boolean wasHeld;
+    private volatile boolean hasAcquired;
 
     /** The lease of the current attempt. A failure clears it, so that a claim that ends concurrently starts no work. */
     private final AtomicReference<@Nullable Lease> claiming = new AtomicReference<>();
@@ -76,6 +77,10 @@ public final class JobTrigger {
     public Mono<Boolean> claim(Lease lease, Mono<Void> advance) {
         return Mono.defer(() -> {
                     claiming.set(lease);
+                    if (!hasAcquired) {
+                        hasAcquired = true;
+                        window.restart(); // the wait for a lost grant may have left too little time for the notes
+                    }
                     wasHeld = false;
                     return job.recordsPeriods() ? claimByRecord(lease, advance) : claimByHold(lease);
                 })
