@@ -214,11 +214,7 @@ class SharedPoolTest extends VirtualTimeFixture {
         Mono<Void> write = leaveATransactionOpen().then(insert(fenced));
 
         for (Mono<Void> call : List.of(
-                locked(write),
-                locked(leaveATransactionOpen().then(firstCount).then()),
-                locks.<Void>withLock(
-                        Bank.ACCOUNT,
-                        lease -> guard.advance(lease.name(), lease.token()).then(write)))) {
+                locked(write), locked(leaveATransactionOpen().then(firstCount).then()))) {
             assertThat(call.toFuture())
                     .failsWithin(Patience.LIMIT)
                     .withThrowableThat()

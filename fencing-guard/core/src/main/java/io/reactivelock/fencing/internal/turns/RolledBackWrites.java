@@ -2,7 +2,6 @@ package io.reactivelock.fencing.internal.turns;
 
 import io.reactivelock.fencing.FencingGuardException;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
@@ -26,22 +25,16 @@ public final class RolledBackWrites {
         }
     }
 
-    /**
-     * Reports a write to the borrower's locked call at once. If there is no such call, as under a leader's lease, the
-     * returned Mono fails instead.
-     */
-    public static Mono<Void> report(ContextView borrower, String lockName) {
-        FencingGuardException error = new FencingGuardException(
-                FencingGuardException.Kind.PERMANENT,
-                "lock '" + FencingGuardException.excerpt(lockName) + "': a write was rolled back, because the pool"
-                        + " handed out a connection with an open transaction; other writes may have committed; commit"
-                        + " or roll back before you close a connection",
-                null);
+    /** Reports a write to the borrower's locked call. Without one, as under a leader's lease, only the log has it. */
+    public static void report(ContextView borrower, String lockName) {
         RolledBackWrites call = borrower.getOrDefault(RolledBackWrites.class, null);
-        if (call == null) {
-            return Mono.error(error);
+        if (call != null) {
+            call.failure = new FencingGuardException(
+                    FencingGuardException.Kind.PERMANENT,
+                    "lock '" + FencingGuardException.excerpt(lockName) + "': a write was rolled back, because the pool"
+                            + " handed out a connection with an open transaction; other writes may have committed;"
+                            + " commit or roll back before you close a connection",
+                    null);
         }
-        call.failure = error;
-        return Mono.empty();
     }
 }

@@ -255,9 +255,9 @@ final class FencedR2dbcConnection {
                 && OptionalSteps.isNothing(controller.barrier().closeNow())) {
             return release(controller.mustDiscardConnection());
         }
-        Mono<Void> outcome = !isCancelled && controller.losesWriteAtClose()
-                ? RolledBackWrites.report(leases.context(), leases.tokens().firstKey())
-                : Mono.empty();
+        if (!isCancelled && controller.losesWriteAtClose()) {
+            RolledBackWrites.report(leases.context(), leases.tokens().firstKey());
+        }
         Mono<Void> cleanup = queue.run(() -> {
             isReleased = true;
             return controller.beforeClose(isCancelled);
@@ -266,8 +266,7 @@ final class FencedR2dbcConnection {
                 .limit(cleanup)
                 .then(Mono.fromSupplier(controller::mustDiscardConnection))
                 .onErrorReturn(true)
-                .flatMap(this::release)
-                .then(outcome);
+                .flatMap(this::release);
     }
 
     private Mono<Void> release(boolean mustDiscard) {
