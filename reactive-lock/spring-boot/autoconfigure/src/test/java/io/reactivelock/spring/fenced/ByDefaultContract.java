@@ -10,6 +10,7 @@ import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.Wrapped;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
@@ -24,6 +25,7 @@ import io.reactivelock.spring.UnfencedWriteException;
 import io.reactivelock.spring.fenced.PlainShop.Bank;
 import io.reactivelock.spring.fenced.PlainShop.Booking;
 import io.reactivelock.spring.fenced.PlainShop.Bookings;
+import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -342,9 +344,9 @@ abstract class ByDefaultContract {
         ConnectionPool pool = application.getBean(ConnectionPool.class);
         Connection borrowed = get(pool.create());
         try {
-            assertThat(borrowed.getClass().getName())
-                    .as("a connection without a lease")
-                    .startsWith("io.r2dbc.pool.");
+            assertThat(((Wrapped<?>) borrowed).unwrap())
+                    .as("a connection without a lease unwraps to the driver's own, as the pool's does")
+                    .matches(R2dbcDrivers::isDriverObject);
             assertThat(pool.getMetrics().orElseThrow().acquiredSize()).isPositive();
             assertThat(application
                             .getBean(MeterRegistry.class)
