@@ -25,7 +25,6 @@ import io.reactivelock.spring.UnfencedWriteException;
 import io.reactivelock.spring.fenced.PlainShop.Bank;
 import io.reactivelock.spring.fenced.PlainShop.Booking;
 import io.reactivelock.spring.fenced.PlainShop.Bookings;
-import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
@@ -342,11 +341,12 @@ abstract class ByDefaultContract {
     @Test
     void poolKeepsItsTypeMetersAndHealth() {
         ConnectionPool pool = application.getBean(ConnectionPool.class);
+        Connection unpooled = get(Mono.<Connection>from(pool.unwrap().create()).delayUntil(Connection::close));
         Connection borrowed = get(pool.create());
         try {
             assertThat(((Wrapped<?>) borrowed).unwrap())
-                    .as("a connection without a lease unwraps to the driver's own, as the pool's does")
-                    .matches(R2dbcDrivers::isDriverObject);
+                    .as("a connection without a lease unwraps to one of the pool's factory")
+                    .hasSameClassAs(unpooled);
             assertThat(pool.getMetrics().orElseThrow().acquiredSize()).isPositive();
             assertThat(application
                             .getBean(MeterRegistry.class)
