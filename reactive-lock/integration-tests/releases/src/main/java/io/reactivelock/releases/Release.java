@@ -5,6 +5,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
@@ -72,7 +73,10 @@ public enum Release {
 
     /** Returns the published jars by artifact id. */
     public Map<String, Path> jars() {
-        return baseline().jars();
+        Map<String, Path> jars = new TreeMap<>(baseline().jars());
+        // Since 79076176, the default build includes these test modules, but does not install them.
+        jars.keySet().removeIf(id -> id.endsWith("-generated-tests") || id.startsWith("integration-tests-"));
+        return jars;
     }
 
     /** Returns the jars of these artifacts, and their libraries in the released versions. */
