@@ -20,7 +20,7 @@ record KillingTest(String module, String type, String method) {
     private static final List<String> WITH_CONTRACTS = List.of(
             "reactive-lock/testkit/src/main",
             "reactive-lock/core/src/test",
-            "reactive-lock/record/src/test",
+            "reactive-lock/backends/record/src/test",
             "fencing-guard/r2dbc/src/test",
             "fencing-guard/generated-tests/src/test");
 

@@ -92,7 +92,7 @@ class ReleasedApiTest {
     }
 
     private static void assertArtifactsStay(Release release) throws IOException {
-        String bom = Files.readString(Release.checkout().resolve("reactive-lock/bom/pom.xml"));
+        String bom = Files.readString(Release.checkout().resolve("reactive-lock/packaging/bom/pom.xml"));
 
         assertThat(bom).contains("<artifactId>reactive-lock-bom</artifactId>");
         assertThat(release.jars().keySet())

@@ -123,7 +123,7 @@ class ModulePathTest {
         List<Path> libraries = JavaProgram.split(UserProjects.classPath(project));
 
         assertThat(new UserModule(libraries, program).unresolved())
-                .as("the modules that %s lacks; see reactive-lock/requires/README.md", project)
+                .as("the modules that %s lacks; see reactive-lock/packaging/requires/README.md", project)
                 .filteredOn(NOT_NEEDED.asMatchPredicate().negate())
                 .isEmpty();
     }

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @DisplayName("The published jars")
 class ModulesTest {
     private static final Path MODULES = Path.of(System.getProperty("modules"));
-    private static final Path BOM = Path.of("../../bom/pom.xml");
+    private static final Path BOM = Path.of("../../packaging/bom/pom.xml");
 
     @Test
     @DisplayName("name their date and commit in their manifest")

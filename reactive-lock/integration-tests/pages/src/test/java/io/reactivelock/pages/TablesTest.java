@@ -55,7 +55,7 @@ class TablesTest {
     @Test
     void artifactsMatchTheBom() {
         String table = Pages.read(DOCS.resolve("supported.md")).replaceAll("(?s).*\\| Purpose|\n## .*", "");
-        String bom = Pages.read(Pages.ROOT.resolve("reactive-lock/bom/pom.xml"))
+        String bom = Pages.read(Pages.ROOT.resolve("reactive-lock/packaging/bom/pom.xml"))
                 .replaceAll("(?s).*<dependencyManagement>|</dependencyManagement>.*", "");
 
         assertThat(find("`([\\w-]+)`", table))

@@ -32,7 +32,7 @@ final class XmlSnippets {
         DocumentBuilder builder = DocumentBuilderFactory.newInstance().newDocumentBuilder();
         builder.setErrorHandler(null);
         String poms = poms();
-        String published = Files.readString(Pages.ROOT.resolve("reactive-lock/bom/pom.xml"));
+        String published = Files.readString(Pages.ROOT.resolve("reactive-lock/packaging/bom/pom.xml"));
         List<String> problems = new ArrayList<>();
         Map<Snippet, List<Element>> dependencies = new HashMap<>();
         Map<String, Set<String>> boms = new HashMap<>();

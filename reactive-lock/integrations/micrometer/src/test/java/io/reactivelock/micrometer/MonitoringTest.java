@@ -40,7 +40,7 @@ import tools.jackson.databind.json.JsonMapper;
 /** Compares the expressions of the dashboard and the alerts with the series that Prometheus scrapes. */
 @DisplayName("The dashboard and the alerts")
 class MonitoringTest {
-    private static final Path FOLDER = Path.of("../../docs/monitoring");
+    private static final Path FOLDER = Path.of("../../../docs/monitoring");
     private static final Path DASHBOARD = FOLDER.resolve("grafana-dashboard.json");
     private static final Path ALERTS = FOLDER.resolve("prometheus-alerts.yml");
 

@@ -41,7 +41,7 @@ class JobAlertTest {
     @RegisterExtension
     static final PromtoolExtension PROMTOOL = new PromtoolExtension();
 
-    private static final Path RULES = Path.of("../../docs/monitoring/prometheus-alerts.yml");
+    private static final Path RULES = Path.of("../../../docs/monitoring/prometheus-alerts.yml");
     private static final Pattern SAMPLE = Pattern.compile("(?m)^(reactive_lock_job\\w+)\\{(.*)} (.*)$");
     private static final LockRequest REQUEST = LockRequest.of("job:report");
     private static final Duration HOUR = Duration.ofHours(1);

@@ -6,6 +6,7 @@
     <groupId>io.reactivelock</groupId>
     <artifactId>reactive-lock</artifactId>
     <version>0.1.0-SNAPSHOT</version>
+    <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>reactive-lock-requires</artifactId>
   <packaging>pom</packaging>

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Compares the emitted meters with their documentation, in the enum and on the page. */
 class LockMeterDocumentationTest {
-    private static final Path PAGE = Path.of("../../docs/operate.md");
+    private static final Path PAGE = Path.of("../../../docs/operate.md");
     private static final Pattern ROW = Pattern.compile("^\\| `([a-z.]+)` \\| (\\w+) \\| (.*?) \\|");
     private static final Pattern TAG = Pattern.compile("`(\\w+)`(?: = ([^;]*))?");
     private static final Pattern VALUE = Pattern.compile("`(\\w+)`");
