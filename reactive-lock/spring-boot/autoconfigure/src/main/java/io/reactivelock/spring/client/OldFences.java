@@ -61,7 +61,7 @@ record OldFences(ConfigurableListableBeanFactory beans, Duration age) {
     }
 
     private Mono<Long> deleteIfFenced(PoolFence pool) {
-        return pool.ask()
+        return pool.probe()
                 .timeout(pool.guard().options().replyTimeout())
                 .then(Mono.defer(
                         () -> pool.access().state() == PoolState.FENCED ? deleteThrough(pool.guard()) : Mono.empty()));

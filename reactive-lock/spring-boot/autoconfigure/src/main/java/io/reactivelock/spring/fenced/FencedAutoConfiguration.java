@@ -46,8 +46,8 @@ public final class FencedAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static RefusalTranslator refusalTranslator() {
-        return new RefusalTranslator();
+    static DatabaseClientPostProcessor refusalTranslator() {
+        return new DatabaseClientPostProcessor();
     }
 
     @Bean(FencedPools.NAME)
@@ -83,8 +83,8 @@ public final class FencedAutoConfiguration {
     static class Repositories {
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static FencedRepositories fencedRepositories(ConfigurableListableBeanFactory beans) {
-            return new FencedRepositories(beans);
+        static FencedRepositoryPostProcessor fencedRepositories(ConfigurableListableBeanFactory beans) {
+            return new FencedRepositoryPostProcessor(beans);
         }
     }
 }

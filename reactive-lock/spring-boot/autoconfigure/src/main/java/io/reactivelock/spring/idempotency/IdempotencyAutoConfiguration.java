@@ -49,13 +49,13 @@ public final class IdempotencyAutoConfiguration {
     @ConditionalOnEnabled("reactive-lock.idempotency.enabled")
     static class Transactions {
         @Bean
-        static JoiningManagers.ForAnnotations reactiveLockJoiningAnnotations(ApplicationContext beans) {
-            return new JoiningManagers.ForAnnotations(beans);
+        static JoiningManagerPostProcessors.ForAnnotations reactiveLockJoiningAnnotations(ApplicationContext beans) {
+            return new JoiningManagerPostProcessors.ForAnnotations(beans);
         }
 
         @Bean
-        static JoiningManagers.ForOperators reactiveLockJoiningOperators() {
-            return new JoiningManagers.ForOperators();
+        static JoiningManagerPostProcessors.ForOperators reactiveLockJoiningOperators() {
+            return new JoiningManagerPostProcessors.ForOperators();
         }
     }
 
@@ -66,7 +66,7 @@ public final class IdempotencyAutoConfiguration {
         @Override
         public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
             IdempotencyFilter.NEEDED.keySet().forEach(type -> hints.reflection().registerTypeIfPresent(loader, type));
-            hints.reflection().registerTypeIfPresent(loader, KeyedRequests.POOL);
+            hints.reflection().registerTypeIfPresent(loader, IdempotentRequestProcessor.POOL);
             hints.reflection().registerTypeIfPresent(loader, PrincipalCaller.AUTHENTICATION);
             hints.reflection().registerTypeIfPresent(loader, CONNECTION, MemberCategory.INVOKE_PUBLIC_METHODS);
             hints.proxies().registerJdkProxy(TypeReference.of(CONNECTION), TypeReference.of("io.r2dbc.spi.Wrapped"));

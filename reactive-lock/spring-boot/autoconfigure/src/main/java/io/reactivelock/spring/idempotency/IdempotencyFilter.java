@@ -33,7 +33,7 @@ import reactor.util.Loggers;
 final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSingleton, SmartLifecycle {
     private static final Logger LOG = Loggers.getLogger(IdempotencyFilter.class);
 
-    /** The optional classes that {@link KeyedRequests} needs, with their artifacts. */
+    /** The optional classes that {@link IdempotentRequestProcessor} needs, with their artifacts. */
     static final Map<String, String> NEEDED = Map.of(
             "io.reactivelock.idempotency.IdempotencyOptions", "io.reactivelock:fencing-guard-idempotency",
             "io.reactivelock.fencing.r2dbc.tools.Once", "io.reactivelock:fencing-guard",
@@ -49,7 +49,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
             List<PathPattern> paths,
             List<PathPattern> annotated,
             List<HandlerMapping> mappings,
-            KeyedRequests requests) {}
+            IdempotentRequestProcessor requests) {}
 
     IdempotencyFilter(ApplicationContext beans, IdempotencyProperties properties) {
         this.beans = beans;
@@ -84,7 +84,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
         }
         List<HandlerMapping> mappings =
                 beans.getBeanProvider(HandlerMapping.class).orderedStream().toList();
-        selection = new Selection(paths, annotated, mappings, new KeyedRequests(beans, properties));
+        selection = new Selection(paths, annotated, mappings, new IdempotentRequestProcessor(beans, properties));
     }
 
     /** Parses with the settings of the controllers, so that no spelling of a path avoids the filter. */

@@ -25,14 +25,14 @@ final class RequestConnection extends ConnectionHolder {
     private final Connection lent;
     private final Connection guarded;
     private final Map<Object, Boolean> rollbackOnlyAtSavepoints = new ConcurrentHashMap<>();
-    private final Parts parts;
+    private final ParticipatingTransactions parts;
     private final AtomicInteger expectedJoins = new AtomicInteger();
     private final Runnable onUnseenJoin;
     private volatile boolean isRollbackOnly;
     private volatile boolean hasEnded;
 
     /** @param onUnseenJoin runs when a manager joins without {@link #expectJoin} */
-    RequestConnection(Connection lent, Parts parts, Runnable onUnseenJoin) {
+    RequestConnection(Connection lent, ParticipatingTransactions parts, Runnable onUnseenJoin) {
         super(lent, true);
         this.onUnseenJoin = onUnseenJoin;
         this.lent = lent;
@@ -127,6 +127,6 @@ final class RequestConnection extends ConnectionHolder {
         } else if (name.equals("createSavepoint")) {
             parts.noteSavepoint();
         }
-        return Effects.call(lent, method, arguments);
+        return WriteTracker.call(lent, method, arguments);
     }
 }

@@ -65,7 +65,7 @@ final class RequestTransaction {
     private final ConnectionFactory pool;
     private final boolean isMySql;
     private final @Nullable R2dbcFencingGuard guard;
-    private final Parts parts;
+    private final ParticipatingTransactions parts;
     private final Map<ReactiveTransaction, Joined> joined = new ConcurrentHashMap<>();
     private final Connection connection;
     private final RequestConnection handle;
@@ -80,10 +80,10 @@ final class RequestTransaction {
     private volatile boolean isPrepared;
 
     /** @param synchronizations their number at the start of the part */
-    private record Joined(Parts.Part part, boolean hasSavepoint, int synchronizations) {}
+    private record Joined(ParticipatingTransactions.Part part, boolean hasSavepoint, int synchronizations) {}
 
     RequestTransaction(
-            KeyedRequests.Setup setup,
+            IdempotentRequestProcessor.Setup setup,
             String path,
             Connection connection,
             RestartableTransaction transaction,
@@ -92,7 +92,7 @@ final class RequestTransaction {
         this.isMySql = R2dbcPool.isMySql(pool);
         this.guard = setup.transactionGuard();
         this.connection = connection;
-        this.parts = new Parts(
+        this.parts = new ParticipatingTransactions(
                 level -> restart(transaction, level), transaction.levelOfSession(), stop, transaction::kindOf);
         this.mayDefer = !isMySql;
         this.handle = new RequestConnection(
@@ -167,7 +167,7 @@ final class RequestTransaction {
             if (handle.isVoid() || APART.contains(propagation)) {
                 return manager.getReactiveTransaction(definition);
             }
-            Parts.Part part = parts.add(definition, isInner);
+            ParticipatingTransactions.Part part = parts.add(definition, isInner);
             Joined state = new Joined(part, isNested, synchronizations().size());
             return part.begin()
                     .then(manager.getReactiveTransaction(definition))

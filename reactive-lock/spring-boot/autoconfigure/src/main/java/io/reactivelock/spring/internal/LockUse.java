@@ -1,7 +1,7 @@
 package io.reactivelock.spring.internal;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.spring.internal.pools.Definitions;
+import io.reactivelock.spring.internal.pools.BeanDefinitionInspector;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
@@ -68,8 +68,8 @@ public final class LockUse {
         Stream<String> created = names.stream()
                 .flatMap(name -> Stream.concat(Stream.of(name), Stream.of(beans.getDependentBeans(name))));
         Stream<String> lazy = Stream.of(beans.getBeanDefinitionNames())
-                .filter(name ->
-                        !beans.containsSingleton(name) && Definitions.injects(beans, name, type::isAssignableFrom));
+                .filter(name -> !beans.containsSingleton(name)
+                        && BeanDefinitionInspector.injects(beans, name, type::isAssignableFrom));
         return !names.isEmpty()
                 && Stream.concat(created, lazy)
                         .anyMatch(name ->

@@ -36,17 +36,17 @@ final class FenceCoverage {
     }
 
     /** Judges a method at startup, or at once if startup is over. */
-    MethodFence of(Method method, Class<?> targetClass, List<MergedAnnotation<Locked>> annotations) {
+    FenceUsageTracker of(Method method, Class<?> targetClass, List<MergedAnnotation<Locked>> annotations) {
         return judged(method, targetClass, (verdict, fence) -> verdict.ofLocked(annotations, fence));
     }
 
     /** Judges a {@link LeaderOnly} method at the same time as {@link #of}. */
-    MethodFence ofLeader(Method method, Class<?> targetClass) {
+    FenceUsageTracker ofLeader(Method method, Class<?> targetClass) {
         return judged(method, targetClass, (verdict, fence) -> verdict.ofLeader(fence));
     }
 
-    private MethodFence judged(Method method, Class<?> targetClass, BiConsumer<Verdict, MethodFence> how) {
-        MethodFence fence = new MethodFence();
+    private FenceUsageTracker judged(Method method, Class<?> targetClass, BiConsumer<Verdict, FenceUsageTracker> how) {
+        FenceUsageTracker fence = new FenceUsageTracker();
         Class<?> userClass = ClassUtils.getUserClass(targetClass);
         Runnable judge = () -> {
             if (beans.containsBean(FencedPools.NAME)) {
@@ -87,7 +87,7 @@ final class FenceCoverage {
          */
         private record Demand(@Nullable FencingGuard guard, boolean namesGuard) {}
 
-        void ofLocked(List<MergedAnnotation<Locked>> annotations, MethodFence fence) {
+        void ofLocked(List<MergedAnnotation<Locked>> annotations, FenceUsageTracker fence) {
             List<Demand> demands = annotations.stream()
                     .filter(each -> fencing(each) != Locked.Fencing.FALSE)
                     .map(each -> new Demand(
@@ -98,7 +98,7 @@ final class FenceCoverage {
         }
 
         /** A term advances each guard, and its annotation has no attribute that turns the fence off. */
-        void ofLeader(MethodFence fence) {
+        void ofLeader(FenceUsageTracker fence) {
             List<Demand> ofGuards = beans.containsBean(GuardedScope.IF_USED)
                     ? List.of()
                     : beans.getBeanProvider(FencingGuard.class).stream()
@@ -112,7 +112,7 @@ final class FenceCoverage {
          * @param leases the number of all leases of the method, also of those that need no fence
          * @param ifHarmless the advice for a method that writes nothing
          */
-        private void apply(List<Demand> demands, int leases, String ifHarmless, MethodFence fence) {
+        private void apply(List<Demand> demands, int leases, String ifHarmless, FenceUsageTracker fence) {
             FencedPools pools = beans.getBean(FencedPools.NAME, FencedPools.class);
             List<Demand> fenced =
                     demands.stream().filter(each -> !hasOtherStore(each)).toList();

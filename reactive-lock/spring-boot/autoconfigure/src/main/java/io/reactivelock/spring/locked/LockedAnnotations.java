@@ -1,7 +1,7 @@
 package io.reactivelock.spring.locked;
 
 import io.reactivelock.spring.Locked;
-import io.reactivelock.spring.internal.pools.Definitions;
+import io.reactivelock.spring.internal.pools.BeanDefinitionInspector;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.List;
@@ -37,7 +37,7 @@ final class LockedAnnotations {
 
     /** {@return the class of each bean that has annotated methods and does not exist yet, by the bean's name} */
     static Map<String, Class<?>> uncreated(ConfigurableListableBeanFactory beans) {
-        return Definitions.uncreated(beans, type -> !methods(type).isEmpty());
+        return BeanDefinitionInspector.uncreated(beans, type -> !methods(type).isEmpty());
     }
 
     /**

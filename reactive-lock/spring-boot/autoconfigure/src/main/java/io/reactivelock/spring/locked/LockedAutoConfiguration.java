@@ -48,8 +48,8 @@ public final class LockedAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LockedMethods lockedMethods(ConfigurableListableBeanFactory beans, PeriodicJobs jobs) {
-        return new LockedMethods(beans, jobs);
+    static LockedMethodInterceptor lockedMethods(ConfigurableListableBeanFactory beans, PeriodicJobs jobs) {
+        return new LockedMethodInterceptor(beans, jobs);
     }
 
     @Bean
@@ -61,7 +61,7 @@ public final class LockedAutoConfiguration {
     /** Binds the order manually, because the advisor is created before property beans can be bound. */
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DefaultPointcutAdvisor lockedAdvisor(LockedMethods methods, Environment environment) {
+    static DefaultPointcutAdvisor lockedAdvisor(LockedMethodInterceptor methods, Environment environment) {
         MethodInterceptor advice = methods::invoke;
         DefaultPointcutAdvisor advisor = new DefaultPointcutAdvisor(new LockedAnnotations.Pointcut(), advice);
         advisor.setOrder(order(environment));
@@ -83,8 +83,8 @@ public final class LockedAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LockedMethods.BeanChecker lockedBeanChecker(LockedMethods methods) {
-        return new LockedMethods.BeanChecker(methods);
+    static LockedMethodInterceptor.BeanChecker lockedBeanChecker(LockedMethodInterceptor methods) {
+        return new LockedMethodInterceptor.BeanChecker(methods);
     }
 
     @Bean

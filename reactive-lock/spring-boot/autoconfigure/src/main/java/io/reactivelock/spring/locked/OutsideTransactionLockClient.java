@@ -79,23 +79,24 @@ final class OutsideTransactionLockClient extends DelegatingLockClient {
 
     /** A transaction shares its context with those that it suspends, as blocking transactions share their thread. */
     private static Context withBranch(Context context) {
-        TransactionContext transaction = ChainTransactions.current(context);
+        TransactionContext transaction = ReactiveTransactionPolicy.current(context);
         return transaction == null ? context : KnownTurns.inBranch(context, transaction);
     }
 
     /** Returns the turn that a re-entry must use, or a refusal, or null if no transaction concerns the call. */
     private @Nullable Mono<Lease> turn(ContextView context, LockRequest request, boolean isSingleTry) {
-        TransactionContext transaction = ChainTransactions.current(context);
+        TransactionContext transaction = ReactiveTransactionPolicy.current(context);
         if (transaction == null) {
             return null;
         }
         Lease outer =
                 request.isReentrant() ? Lease.current(context, request.name()).orElse(null) : null;
         if (outer != null && outer.isValid()) {
-            KeptTurn kept = keptTurn(new TransactionSynchronizationManager(transaction), transaction, outer);
+            TransactionBoundLease kept =
+                    keptTurn(new TransactionSynchronizationManager(transaction), transaction, outer);
             return kept == null ? null : kept.lease(locks(), request, isSingleTry);
         }
-        if (!transaction.isActualTransactionActive() || ChainTransactions.isAdmitted(context)) {
+        if (!transaction.isActualTransactionActive() || ReactiveTransactionPolicy.isAdmitted(context)) {
             return null;
         }
         Mono<Lease> refusal = Mono.error(refusal(request.name(), transaction.getCurrentTransactionName()));
@@ -103,17 +104,17 @@ final class OutsideTransactionLockClient extends DelegatingLockClient {
     }
 
     /** The parallel branches of one transaction share its state, which Spring does not synchronize. */
-    private static @Nullable KeptTurn keptTurn(
+    private static @Nullable TransactionBoundLease keptTurn(
             TransactionSynchronizationManager transaction, Object state, Lease outer) {
-        KeptTurn.Key key = new KeptTurn.Key(outer);
+        TransactionBoundLease.Key key = new TransactionBoundLease.Key(outer);
         synchronized (state) {
-            if (transaction.getResource(key) instanceof KeptTurn known) {
+            if (transaction.getResource(key) instanceof TransactionBoundLease known) {
                 return known;
             }
             if (!transaction.isActualTransactionActive() || !transaction.isSynchronizationActive()) {
                 return null;
             }
-            KeptTurn turn = new KeptTurn(outer);
+            TransactionBoundLease turn = new TransactionBoundLease(outer);
             transaction.bindResource(key, turn);
             transaction.registerSynchronization(new TransactionSynchronization() {
                 @Override

@@ -21,9 +21,9 @@ record ReactiveMethod(
         ResultType result,
         List<MethodLock<LockScope>> locks,
         BeanResolver beans,
-        MethodFence fence,
+        FenceUsageTracker fence,
         @Nullable PeriodicJob job,
-        @Nullable ChainTransactions transactions)
+        @Nullable ReactiveTransactionPolicy transactions)
         implements LockedMethod {
     @Override
     public Object invoke(ProxyMethodInvocation call) {
@@ -37,8 +37,10 @@ record ReactiveMethod(
         CallLocks<LockScope> wanted = new CallLocks<>(locks, call, beans);
         return transactions != null && transactions.admits(context, call)
                 ? transactions
-                        .around(Mono.defer(() ->
-                                one(wanted, 0, () -> proceedOne(call).contextWrite(ChainTransactions::endAdmission))))
+                        .around(Mono.defer(() -> one(
+                                wanted,
+                                0,
+                                () -> proceedOne(call).contextWrite(ReactiveTransactionPolicy::endAdmission))))
                         .singleOrEmpty()
                 : one(wanted, 0, () -> proceedOne(call));
     }
@@ -46,8 +48,8 @@ record ReactiveMethod(
     private Flux<Object> many(ContextView context, ProxyMethodInvocation call) {
         CallLocks<LockScope> wanted = new CallLocks<>(locks, call, beans);
         return transactions != null && transactions.admits(context, call)
-                ? transactions.around(Flux.defer(
-                        () -> many(wanted, 0, () -> proceedMany(call).contextWrite(ChainTransactions::endAdmission))))
+                ? transactions.around(Flux.defer(() ->
+                        many(wanted, 0, () -> proceedMany(call).contextWrite(ReactiveTransactionPolicy::endAdmission))))
                 : many(wanted, 0, () -> proceedMany(call));
     }
 

@@ -18,11 +18,11 @@ final class ReentryCheck {
 
     static Mono<Void> of(FencingGuard guard, Lease lease) {
         return Mono.deferContextual(context -> {
-            TransactionContext transaction = ChainTransactions.current(context);
+            TransactionContext transaction = ReactiveTransactionPolicy.current(context);
             if (transaction == null
                     || !transaction.isActualTransactionActive()
                     || transaction.isCurrentTransactionReadOnly()
-                    || ChainTransactions.isAdmitted(context)
+                    || ReactiveTransactionPolicy.isAdmitted(context)
                     || !(guard instanceof R2dbcFencingGuard own)) {
                 return Mono.empty();
             }

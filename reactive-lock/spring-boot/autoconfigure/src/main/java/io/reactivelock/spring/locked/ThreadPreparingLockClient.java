@@ -44,14 +44,14 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
             if (ThreadLeases.ownNamed(lock).isEmpty()) {
                 OrmSessions.forgetEarlierReads(lock); // a branch has read before its turn
             }
-            KeptTurn turn = keptTurn(outer);
+            TransactionBoundLease turn = keptTurn(outer);
             return turn == null
                     ? acquire
                     : turn.lease(locks(), request, isSingleTry).flatMap(kept -> acquire.contextWrite(kept::putInto));
         }
         if (TransactionSynchronizationManager.isActualTransactionActive()
-                && !ThreadTransactions.isAdmitted()
-                && !ThreadTransactions.isOfTest()) {
+                && !BlockingTransactionPolicy.isAdmitted()
+                && !BlockingTransactionPolicy.isOfTest()) {
             Mono<Lease> refusal = Mono.error(OutsideTransactionLockClient.refusal(
                     lock, TransactionSynchronizationManager.getCurrentTransactionName()));
             return outer == null ? refusal : outer.failIfLost().then(refusal);
@@ -67,15 +67,15 @@ final class ThreadPreparingLockClient extends DelegatingLockClient {
     }
 
     /** Returns null if the thread has no transaction. */
-    private static @Nullable KeptTurn keptTurn(Lease outer) {
-        KeptTurn.Key key = new KeptTurn.Key(outer);
-        if (TransactionSynchronizationManager.getResource(key) instanceof KeptTurn known) {
+    private static @Nullable TransactionBoundLease keptTurn(Lease outer) {
+        TransactionBoundLease.Key key = new TransactionBoundLease.Key(outer);
+        if (TransactionSynchronizationManager.getResource(key) instanceof TransactionBoundLease known) {
             return known;
         }
         if (!TransactionSynchronizationManager.isActualTransactionActive() || TransactionEvents.hasEnded()) {
             return null;
         }
-        KeptTurn turn = new KeptTurn(outer);
+        TransactionBoundLease turn = new TransactionBoundLease(outer);
         TransactionSynchronizationManager.bindResource(key, turn);
         Runnable endLoan = Callers.lendToTasks(outer, turn::kept);
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {

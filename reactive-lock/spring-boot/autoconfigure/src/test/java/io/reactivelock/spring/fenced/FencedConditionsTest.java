@@ -7,7 +7,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Fenced;
-import io.reactivelock.spring.fenced.RefusalTranslator.RefusalAwareClient;
+import io.reactivelock.spring.fenced.DatabaseClientPostProcessor.RefusalAwareClient;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.config.RuntimeBeanReference;
@@ -41,7 +41,9 @@ class FencedConditionsTest {
     @Test
     void fencesRepositoriesAndKeepsBootsTransactionManagerByDefault() {
         guarded.run(context -> {
-            assertThat(context).hasSingleBean(FencedRepositories.class).hasSingleBean(RefusalTranslator.class);
+            assertThat(context)
+                    .hasSingleBean(FencedRepositoryPostProcessor.class)
+                    .hasSingleBean(DatabaseClientPostProcessor.class);
             assertThat(context.getBean(ReactiveTransactionManager.class))
                     .isExactlyInstanceOf(R2dbcTransactionManager.class);
             assertThat(context.getBean(DatabaseClient.class)).isInstanceOf(RefusalAwareClient.class);
@@ -76,8 +78,8 @@ class FencedConditionsTest {
         guarded.withPropertyValues("reactive-lock.enabled=false", "reactive-lock.fencing.transactions=true")
                 .run(context -> {
                     assertThat(context)
-                            .doesNotHaveBean(FencedRepositories.class)
-                            .doesNotHaveBean(RefusalTranslator.class);
+                            .doesNotHaveBean(FencedRepositoryPostProcessor.class)
+                            .doesNotHaveBean(DatabaseClientPostProcessor.class);
                     assertThat(context.getBean(ReactiveTransactionManager.class))
                             .isNotInstanceOf(FencedTransactionManager.class);
                 });

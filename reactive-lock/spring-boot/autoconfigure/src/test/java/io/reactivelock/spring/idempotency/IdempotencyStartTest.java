@@ -169,7 +169,7 @@ class IdempotencyStartTest {
 
         new ApplicationContextRunner()
                 .withPropertyValues("reactive-lock.idempotency.paths=/payments")
-                .withBean(JoiningManagers.ForOperators.class)
+                .withBean(JoiningManagerPostProcessors.ForOperators.class)
                 .withBean("orders", R2dbcTransactionManager.class, () -> primary, bean -> bean.setPrimary(true))
                 .withBean("reports", R2dbcTransactionManager.class, () -> new R2dbcTransactionManager(unused))
                 .run(context -> {

@@ -57,7 +57,7 @@ public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<Conn
             fence.routes(() -> fenceTargets(factory, fence));
             fenceTargets(factory, fence);
         }
-        return proxy(factory, call -> lend(fence, call));
+        return proxy(factory, call -> getConnection(fence, call));
     }
 
     /** Finds the wrapper that shares the connection of a transaction. A fence above it would not see the commit. */
@@ -86,18 +86,18 @@ public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<Conn
                 || hasChanged;
     }
 
-    private static Object lend(R2dbcPoolFence fence, MethodInvocation call) throws Throwable {
+    private static Object getConnection(R2dbcPoolFence fence, MethodInvocation call) throws Throwable {
         @SuppressWarnings("unchecked") // the contract of ConnectionFactory
         Publisher<? extends Connection> request =
                 (Publisher<? extends Connection>) Objects.requireNonNull(call.proceed());
-        Mono<Connection> connection = fence.lend(request);
+        Mono<Connection> connection = fence.getConnection(request);
         return call.getMethod().getReturnType() == Flux.class ? connection.flux() : connection;
     }
 
     @Override
     public void findOthers() {
         noteOtherBeans();
-        Definitions.singletons(beans, DatabaseClient.class).forEach((name, client) -> {
+        BeanDefinitionInspector.singletons(beans, DatabaseClient.class).forEach((name, client) -> {
             if (pools.isOn() && !isReached(client.getConnectionFactory())) {
                 pools.addUnreached(name, PoolState.HIDDEN);
             }

@@ -39,7 +39,7 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     private static final String JPA = "org.springframework.orm.jpa.EntityManagerFactoryInfo";
     private static final String TENANTS = "org.hibernate.engine.jdbc.connections.spi.MultiTenantConnectionProvider";
 
-    private final transient LateObservers observers = new LateObservers();
+    private final transient LazyGuardObserver observers = new LazyGuardObserver();
     private final transient Supplier<FencingGuardOptions> options;
     private final transient SpringDataSources spring;
     private final transient Map<DataSource, JdbcPoolFence> known = Collections.synchronizedMap(new IdentityHashMap<>());
@@ -250,7 +250,7 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
 
         @Override
         public Object invoke(MethodInvocation call) throws SQLException {
-            Connection connection = fence.lend(call.getArguments());
+            Connection connection = fence.getConnection(call.getArguments());
             if (!hasLent) { // a pool can start with its first connection
                 hasLent = true;
                 mirror(fence.source(), ((ProxyMethodInvocation) call).getProxy());

@@ -29,7 +29,7 @@ public final class FencedPools implements PoolReport {
 
     private final List<PoolFence> fences = new CopyOnWriteArrayList<>();
     private final Map<String, PoolState> unreached = new ConcurrentSkipListMap<>();
-    private final FencedMethods methods = new FencedMethods(this::hasFenced);
+    private final UnfencedMethodDetector methods = new UnfencedMethodDetector(this::hasFenced);
     private final AtomicBoolean hasSearched = new AtomicBoolean();
     private final boolean isOn;
     private final boolean isInMemory;
@@ -62,7 +62,7 @@ public final class FencedPools implements PoolReport {
     void add(PoolFence fence) {
         if (excluded.stream()
                 .anyMatch(name -> fence.name().equals(name) || fence.name().startsWith(name + "["))) {
-            fence.note(GuardAccess.of(PoolState.EXCLUDED));
+            fence.note(ProbeResult.of(PoolState.EXCLUDED));
         }
         fences.add(fence);
     }
@@ -111,7 +111,7 @@ public final class FencedPools implements PoolReport {
         return isUsed;
     }
 
-    public FencedMethods methods() {
+    public UnfencedMethodDetector methods() {
         return methods;
     }
 
@@ -167,12 +167,12 @@ public final class FencedPools implements PoolReport {
      * Waits until a replica shows a holder's tokens. It then has every write of the earlier holders, because they precede
      * the advance. No statement is sent to another pool instead, because only a guess could name the right one. (E24)
      *
-     * @param shownToken sends {@link GuardAccess#tokenQuery} for a lock on the connection that the holder will get,
+     * @param shownToken sends {@link ProbeResult#tokenQuery} for a lock on the connection that the holder will get,
      *     because the next connection of the same pool can lead to another replica
      */
     Mono<Void> caughtUp(
             PoolFence replica,
-            GuardAccess found,
+            ProbeResult found,
             Map<String, FencingToken> tokens,
             Function<String, Mono<String>> shownToken) {
         return Flux.fromIterable(fences)
@@ -194,7 +194,8 @@ public final class FencedPools implements PoolReport {
 
     private Mono<Void> askName(PoolFence primary) {
         String what = "question to the pool '" + primary.name() + "'";
-        return primary.ask().timeout(options.replyTimeout(), Mono.error(() -> FenceErrors.noConnection(what, options)));
+        return primary.probe()
+                .timeout(options.replyTimeout(), Mono.error(() -> FenceErrors.noConnection(what, options)));
     }
 
     private static boolean isNameless(PoolFence fence) {
@@ -202,7 +203,7 @@ public final class FencedPools implements PoolReport {
                 && fence.access().database().isEmpty();
     }
 
-    private static boolean isPrimary(PoolFence fence, GuardAccess ofReplica) {
+    private static boolean isPrimary(PoolFence fence, ProbeResult ofReplica) {
         return fence.access().state() == PoolState.FENCED
                 && fence.access().database().equals(ofReplica.database());
     }
@@ -230,7 +231,7 @@ public final class FencedPools implements PoolReport {
         Stream<Line> reached = fences.stream()
                 .filter(fence -> !fence.isWrapper())
                 .map(fence -> {
-                    GuardAccess found = fence.access();
+                    ProbeResult found = fence.access();
                     boolean isAlone =
                             found.state().isReplica() && fences.stream().noneMatch(other -> isPrimary(other, found));
                     return line(fence.name(), isAlone ? PoolState.LONE_REPLICA : found.state());

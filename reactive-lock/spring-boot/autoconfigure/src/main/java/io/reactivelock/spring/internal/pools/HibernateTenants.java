@@ -79,7 +79,7 @@ final class HibernateTenants extends AbstractDataSource {
         own.lendsAlone(() -> String.valueOf(TENANT.get()));
         MethodInterceptor lending = call -> {
             Object wanted = call.getArguments()[0];
-            return wanted == null ? call.proceed() : lend(wanted, own, fencePool);
+            return wanted == null ? call.proceed() : getConnection(wanted, own, fencePool);
         };
         ProxyFactory proxy = new ProxyFactory(provider);
         proxy.addAdvisor(new StaticMethodMatcherPointcutAdvisor(lending) {
@@ -117,7 +117,8 @@ final class HibernateTenants extends AbstractDataSource {
         }
     }
 
-    private Connection lend(Object wanted, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool)
+    private Connection getConnection(
+            Object wanted, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool)
             throws SQLException {
         if (selection != null && ReflectionUtils.invokeMethod(selection, provider, wanted) instanceof DataSource pool) {
             Target first = targets.computeIfAbsent(wanted, key -> new Target(pool, fencePool.apply(key, pool)));
@@ -127,7 +128,7 @@ final class HibernateTenants extends AbstractDataSource {
         }
         TENANT.set(wanted);
         try {
-            return own.lend(new Object[0]);
+            return own.getConnection(new Object[0]);
         } finally {
             TENANT.remove();
         }

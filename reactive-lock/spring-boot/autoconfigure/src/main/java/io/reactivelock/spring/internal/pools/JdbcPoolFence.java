@@ -37,10 +37,10 @@ final class JdbcPoolFence extends PoolFence {
     private final Supplier<JdbcFencingGuard> guard;
     private final SpringDataSources spring;
 
-    private final SharedConnections sharing = new SharedConnections();
+    private final SharedConnectionDetector sharing = new SharedConnectionDetector();
 
     /** The answer of each address behind a source that may route. */
-    private final Map<String, GuardAccess> byAddress = new ConcurrentHashMap<>();
+    private final Map<String, ProbeResult> byAddress = new ConcurrentHashMap<>();
 
     /** Fences the targets that a router has gained, and tells whether there were any. */
     private volatile BooleanSupplier fenceNewTargets = () -> false;
@@ -95,17 +95,17 @@ final class JdbcPoolFence extends PoolFence {
     }
 
     /** Lends a connection in the place of the source's own method, which has no arguments or a login. */
-    Connection lend(@Nullable Object[] login) throws SQLException {
+    Connection getConnection(@Nullable Object[] login) throws SQLException {
         WrappedBorrow.serve(source);
-        return WrappedBorrow.lent(lend(login, true));
+        return WrappedBorrow.lent(getConnection(login, true));
     }
 
     /**
      * @param mayRepeat false for the second try, because a router can renew its targets for each loan
      */
-    private Connection lend(@Nullable Object[] login, boolean mayRepeat) throws SQLException {
+    private Connection getConnection(@Nullable Object[] login, boolean mayRepeat) throws SQLException {
         PoolState state = access().state();
-        if (state == PoolState.FENCED && login.length == 0 && needsNoQuestion()) {
+        if (state == PoolState.FENCED && login.length == 0 && isProbeResultFinal()) {
             noteUse();
             return guard().dataSource().getConnection();
         }
@@ -118,10 +118,10 @@ final class JdbcPoolFence extends PoolFence {
         }
         if (isOneDatabase()) {
             if (leases.isEmpty()) {
-                return judged(borrow(login), leases);
+                return fenceIfSupported(borrow(login), leases);
             }
             await(pools.setUp(this));
-            return judged(borrowForHolder(login), leases);
+            return fenceIfSupported(borrowForHolder(login), leases);
         }
         beforeLoan.run();
         Connection connection;
@@ -134,13 +134,13 @@ final class JdbcPoolFence extends PoolFence {
         }
         if (mayRepeat && fenceNewTargets.getAsBoolean()) {
             connection.close();
-            return lend(login, false);
+            return getConnection(login, false);
         }
         if (leases.isEmpty()) {
-            return judged(connection, leases);
+            return fenceIfSupported(connection, leases);
         }
-        SharedConnections.Loan loan = sharing.examine(connection, () -> borrowFromRouter(login));
-        return judged(loan.connection(), leases, loan.isShared());
+        SharedConnectionDetector.Loan loan = sharing.examine(connection, () -> borrowFromRouter(login));
+        return fenceIfSupported(loan.connection(), leases, loan.isShared());
     }
 
     /** Tells whether a wrapper has deferred a loan, or lends a connection again that a fence below has seen. */
@@ -170,15 +170,16 @@ final class JdbcPoolFence extends PoolFence {
         return login.length == 0 ? source.getConnection() : source.getConnection((String) login[0], (String) login[1]);
     }
 
-    private Connection judged(Connection connection, List<BoundLease> leases) throws SQLException {
-        return judged(connection, leases, false);
+    private Connection fenceIfSupported(Connection connection, List<BoundLease> leases) throws SQLException {
+        return fenceIfSupported(connection, leases, false);
     }
 
     /**
      * @param isShared whether the source lends this connection to several borrowers, and ends its transaction itself
      */
-    private Connection judged(Connection connection, List<BoundLease> leases, boolean isShared) throws SQLException {
-        GuardAccess found;
+    private Connection fenceIfSupported(Connection connection, List<BoundLease> leases, boolean isShared)
+            throws SQLException {
+        ProbeResult found;
         try {
             found = accessOf(connection, !leases.isEmpty(), isShared);
         } catch (SQLException | RuntimeException e) {
@@ -200,11 +201,11 @@ final class JdbcPoolFence extends PoolFence {
         };
     }
 
-    private Connection afterCatchingUp(Connection connection, GuardAccess found, List<BoundLease> leases)
+    private Connection afterCatchingUp(Connection connection, ProbeResult found, List<BoundLease> leases)
             throws SQLException {
         Map<String, FencingToken> tokens = new TreeMap<>();
         leases.forEach(bound -> tokens.put(bound.lease().name(), bound.lease().token()));
-        ReplicaConnection replica = new ReplicaConnection(connection, questions());
+        ReplicaConnection replica = new ReplicaConnection(connection, schemaProbe());
         try {
             await(pools.caughtUp(this, found, tokens, replica::shownToken));
         } catch (SQLException | RuntimeException e) {
@@ -214,20 +215,20 @@ final class JdbcPoolFence extends PoolFence {
         return connection;
     }
 
-    private GuardAccess accessOf(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
+    private ProbeResult accessOf(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
         if (!isOneDatabase()) {
             return ofAddress(connection, isHolder, isShared);
         }
         if (isStrict() && access().state().mayChange()) {
-            note(GuardAccess.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT));
+            note(ProbeResult.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT));
         }
-        if (needsNoQuestion() || (!isHolder && !(pools.isUsed() && access().state() == PoolState.UNASKED))) {
+        if (isProbeResultFinal() || (!isHolder && !(pools.isUsed() && access().state() == PoolState.UNASKED))) {
             return access();
         }
         // Only a fenced pool surely has a driver that can unwrap, and only its sessions are remembered for long.
         Connection session =
                 access().state() == PoolState.FENCED ? JdbcConnections.unwrapPhysical(connection) : connection;
-        GuardAccess known = recall(session);
+        ProbeResult known = recall(session);
         return known != null ? known : learn(session, query(connection, isHolder, false));
     }
 
@@ -235,21 +236,21 @@ final class JdbcPoolFence extends PoolFence {
      * JDBC shows the address of a routed connection, so one answer serves all sessions of that database. A borrower
      * without a lock asks only in auto-commit, because any other connection may be in the transaction of a wrapper.
      */
-    private GuardAccess ofAddress(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
+    private ProbeResult ofAddress(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
         if (!isHolder && !pools.isUsed()) {
-            return GuardAccess.of(PoolState.UNASKED);
+            return ProbeResult.of(PoolState.UNASKED);
         }
         // No fence can advance inside the transaction in which a provider has prepared its tenant's connection.
-        if (spring.isDeferred(connection) || (sharing.isRuledOut() && JdbcQuestions.isInTransaction(connection))) {
-            GuardAccess hidden = GuardAccess.of(PoolState.HIDDEN);
+        if (spring.isDeferred(connection) || (sharing.isRuledOut() && JdbcSchemaProbe.isInTransaction(connection))) {
+            ProbeResult hidden = ProbeResult.of(PoolState.HIDDEN);
             note(hidden);
             return hidden;
         }
         boolean isAutoCommit = sharing.noteMode(connection);
         String address = connection.getMetaData().getURL() + " " + tenant.get();
-        GuardAccess known = byAddress.get(address);
+        ProbeResult known = byAddress.get(address);
         if (known == null && !isHolder && !isAutoCommit) {
-            return GuardAccess.of(PoolState.UNASKED);
+            return ProbeResult.of(PoolState.UNASKED);
         }
         if (known == null || (isHolder && known.state().mayChange())) {
             known = query(connection, isHolder, isShared);
@@ -270,9 +271,9 @@ final class JdbcPoolFence extends PoolFence {
     }
 
     /** A rejected question fails a holder. Any other borrower gets its connection as it would without this library. */
-    private GuardAccess query(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
+    private ProbeResult query(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
         PoolSetUp.commit(source, connection);
-        JdbcQuestions questions = questions();
+        JdbcSchemaProbe questions = schemaProbe();
         try {
             return questions.access(connection, isShared);
         } catch (SQLException | RuntimeException e) {
@@ -282,18 +283,18 @@ final class JdbcPoolFence extends PoolFence {
             if (isHolder) {
                 throw refusal(PoolState.REJECTS_SQL, e);
             }
-            return GuardAccess.of(PoolState.REJECTS_SQL);
+            return ProbeResult.of(PoolState.REJECTS_SQL);
         }
     }
 
-    private JdbcQuestions questions() {
-        return new JdbcQuestions(guard().options().replyTimeout());
+    private JdbcSchemaProbe schemaProbe() {
+        return new JdbcSchemaProbe(guard().options().replyTimeout());
     }
 
     /** Lists the reason, unless the pool has worked before, and returns the error of the refused holder. */
     private SQLException refusal(PoolState reason, @Nullable Exception cause) {
         if (reason == PoolState.SHARED || access().state() != PoolState.FENCED) {
-            note(GuardAccess.of(reason));
+            note(ProbeResult.of(reason));
         }
         FencingGuardException refusal = new FencingGuardException(
                 FencingGuardException.Kind.PERMANENT,
@@ -314,14 +315,14 @@ final class JdbcPoolFence extends PoolFence {
     }
 
     @Override
-    public Mono<Void> ask() {
+    public Mono<Void> probe() {
         return blocking(() -> {
             try (WrappedBorrow borrow = WrappedBorrow.begin(source);
                     Connection connection = source.getConnection()) {
                 if (borrow.isServed() && !isOneDatabase()) {
                     noteWrapper();
                 } else if (accessOf(connection, true, false).state() == PoolState.FENCED && isStrict()) {
-                    note(new GuardAccess(
+                    note(new ProbeResult(
                             PoolState.FENCED,
                             false,
                             query(connection, true, false).database()));

@@ -28,14 +28,14 @@ public abstract class PoolFence {
 
     private final String name;
     private final boolean isOneDatabase;
-    private final Set<GuardAccess> reported = ConcurrentHashMap.newKeySet();
+    private final Set<ProbeResult> reported = ConcurrentHashMap.newKeySet();
 
     /** The driver's connections that need no further question. Weak, so that an entry ends with its session. */
     private final Set<Object> fencedSessions =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private volatile Role role = Role.OTHER;
-    private volatile GuardAccess access = GuardAccess.of(PoolState.UNASKED);
+    private volatile ProbeResult access = ProbeResult.of(PoolState.UNASKED);
     private volatile boolean isWrapper;
     private volatile boolean isSetUp;
 
@@ -73,7 +73,7 @@ public abstract class PoolFence {
     public abstract FencingGuard guard();
 
     /** Borrows a connection, and notes the answer of its database. */
-    public abstract Mono<Void> ask();
+    public abstract Mono<Void> probe();
 
     public abstract Mono<Void> createSchema();
 
@@ -101,11 +101,11 @@ public abstract class PoolFence {
     }
 
     /** Returns the latest answer for the pool as a whole. */
-    public final GuardAccess access() {
+    public final ProbeResult access() {
         return access;
     }
 
-    final void note(GuardAccess found) {
+    final void note(ProbeResult found) {
         access = found;
     }
 
@@ -135,12 +135,12 @@ public abstract class PoolFence {
     }
 
     /** Tells whether {@link #access} is final and holds for each session, so that no holder asks again. */
-    final boolean needsNoQuestion() {
-        GuardAccess ofPool = access;
+    final boolean isProbeResultFinal() {
+        ProbeResult ofPool = access;
         return isSettled(ofPool) && !(ofPool.state() == PoolState.FENCED && mayMixServers());
     }
 
-    private boolean isSettled(GuardAccess ofPool) {
+    private boolean isSettled(ProbeResult ofPool) {
         return isOneDatabase && !ofPool.state().mayChange();
     }
 
@@ -150,14 +150,14 @@ public abstract class PoolFence {
      *
      * @param session the driver's connection, which outlives the pool's handles
      */
-    final @Nullable GuardAccess recall(Object session) {
-        if (needsNoQuestion()) {
+    final @Nullable ProbeResult recall(Object session) {
+        if (isProbeResultFinal()) {
             return access;
         }
         if (!fencedSessions.contains(session)) {
             return null;
         }
-        GuardAccess ofPool = isOneDatabase ? access : GuardAccess.of(PoolState.FENCED);
+        ProbeResult ofPool = isOneDatabase ? access : ProbeResult.of(PoolState.FENCED);
         return ofPool.state().mayChange() ? null : ofPool;
     }
 
@@ -165,13 +165,13 @@ public abstract class PoolFence {
      * Notes the answer of a session, and returns the one that holds for it. In a pool that is known to be fenced, only
      * a replica is an exception. On any other session, the guard's own calls fail if the guard is missing.
      */
-    final GuardAccess learn(Object session, GuardAccess answer) {
-        GuardAccess ofPool = access;
+    final ProbeResult learn(Object session, ProbeResult answer) {
+        ProbeResult ofPool = access;
         boolean isSettled = isSettled(ofPool);
         if (!isSettled) {
             note(answer);
         }
-        GuardAccess holds = isSettled && !answer.state().isReplica() ? ofPool : answer;
+        ProbeResult holds = isSettled && !answer.state().isReplica() ? ofPool : answer;
         if (holds.state() == PoolState.FENCED) {
             fencedSessions.add(session);
         }
@@ -179,19 +179,19 @@ public abstract class PoolFence {
     }
 
     /** Applies the table above, and gives its warning. */
-    final Loan loanFor(GuardAccess found) {
+    final Loan loanFor(ProbeResult found) {
         if (found.state() == PoolState.FENCED) {
             return Loan.FENCED;
         }
         if (isOneDatabase && found.state().isReplica()) {
             return Loan.AFTER_CATCHING_UP;
         }
-        warnOfUnfenced(found.state().isReplica() ? GuardAccess.of(PoolState.LONE_REPLICA) : found);
+        warnOfUnfenced(found.state().isReplica() ? ProbeResult.of(PoolState.LONE_REPLICA) : found);
         return Loan.UNFENCED;
     }
 
     /** Warns once for each database and reason that a holder gets a connection without a fence. */
-    final void warnOfUnfenced(GuardAccess found) {
+    final void warnOfUnfenced(ProbeResult found) {
         if (!found.state().isHarmless() && reported.add(found)) {
             LOG.warn(
                     "Code under a lock uses the pool '{}'{}, which is not fenced: {}",

@@ -102,7 +102,9 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
      * only the primary pool takes that risk, and a property prevents it.
      */
     private boolean mayLoseClass(Object bean, String name) {
-        return isMain(name) && !pools.excludes(name) && !Definitions.needsClass(beans, name, bean.getClass());
+        return isMain(name)
+                && !pools.excludes(name)
+                && !BeanDefinitionInspector.needsClass(beans, name, bean.getClass());
     }
 
     /** Learns of a bean before it is fenced. */
@@ -229,7 +231,7 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
     protected final void noteOtherBeans() {
         Stream.of(beans.getBeanNamesForType(type, false, false))
                 .filter(name -> pools.isOn() && beans.findAnnotationOnBean(name, Lazy.class, false) == null)
-                .forEach(name -> Definitions.created(beans, name, type));
+                .forEach(name -> BeanDefinitionInspector.created(beans, name, type));
         names().stream()
                 .filter(name -> !processed.contains(name))
                 // The proxy of a refresh scope skips the post-processors, but each of its targets passes them.

@@ -18,10 +18,10 @@ final class ReplicaConnection {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.ReplicaConnection");
 
     private final Connection connection;
-    private final JdbcQuestions questions;
+    private final JdbcSchemaProbe questions;
     private final Lock oneCall = new ReentrantLock();
 
-    ReplicaConnection(Connection connection, JdbcQuestions questions) {
+    ReplicaConnection(Connection connection, JdbcSchemaProbe questions) {
         this.connection = connection;
         this.questions = questions;
     }
@@ -31,7 +31,7 @@ final class ReplicaConnection {
                     oneCall.lock();
                     try {
                         String product = connection.getMetaData().getDatabaseProductName();
-                        return questions.text(connection, GuardAccess.tokenQuery(product, lock));
+                        return questions.text(connection, ProbeResult.tokenQuery(product, lock));
                     } finally {
                         oneCall.unlock();
                     }

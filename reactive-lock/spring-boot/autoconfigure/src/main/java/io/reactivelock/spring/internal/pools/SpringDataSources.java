@@ -158,10 +158,10 @@ final class SpringDataSources {
         }
 
         static void fenceUsers(ListableBeanFactory beans, BiFunction<DataSource, String, DataSource> fence) {
-            Map<String, JdbcAccessor> templates = Definitions.singletons(beans, JdbcAccessor.class);
+            Map<String, JdbcAccessor> templates = BeanDefinitionInspector.singletons(beans, JdbcAccessor.class);
             Map<String, NamedParameterJdbcOperations> wrappers =
-                    new TreeMap<>(Definitions.singletons(beans, NamedParameterJdbcTemplate.class));
-            Definitions.singletons(beans, JdbcClient.class).forEach((name, client) -> {
+                    new TreeMap<>(BeanDefinitionInspector.singletons(beans, NamedParameterJdbcTemplate.class));
+            BeanDefinitionInspector.singletons(beans, JdbcClient.class).forEach((name, client) -> {
                 DirectFieldAccessor fields = new DirectFieldAccessor(client); // a mock has no template
                 if (fields.isReadableProperty(TEMPLATE)
                         && fields.getPropertyValue(TEMPLATE) instanceof NamedParameterJdbcOperations named) {
@@ -175,7 +175,7 @@ final class SpringDataSources {
             });
             templates.forEach((name, template) ->
                     replace(template.getDataSource(), source -> fence.apply(source, name), template::setDataSource));
-            Definitions.singletons(beans, DataSourceTransactionManager.class)
+            BeanDefinitionInspector.singletons(beans, DataSourceTransactionManager.class)
                     .forEach((name, manager) -> replace(
                             manager.getDataSource(), source -> fence.apply(source, name), manager::setDataSource));
         }

@@ -16,7 +16,7 @@
  *       or {@code R2dbcPoolFence}.
  *   <li>That class looks for the caller's fenced leases, and acquires a connection. A lock holder waits for at most the
  *       {@code silenceLimit}.
- *   <li>{@code PoolFence} queries the database for its {@code GuardAccess}, unless the answer is cached. Behind a
+ *   <li>{@code PoolFence} queries the database for its {@code ProbeResult}, unless the answer is cached. Behind a
  *       router, it caches one answer for each URL.
  *   <li>{@code PoolFence.loanFor} decides whether the holder gets a fenced or a plain connection. On a replica,
  *       {@code FencedPools.caughtUp} first waits for the holder's tokens.

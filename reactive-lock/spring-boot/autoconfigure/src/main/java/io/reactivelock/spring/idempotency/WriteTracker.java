@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
  * The statements of a request that may have changed something. Without one, a rollback makes no difference, so a
  * transaction can begin again, and a failed method leaves nothing to undo. Thread-safe.
  */
-final class Effects {
+final class WriteTracker {
     private static final Pattern ONE_UPDATE = Pattern.compile("(?i)\\s*+update\\s[^;]*+");
 
     /** By their position. True marks a write, and false a query that may lock rows or call a function that writes. */

@@ -43,7 +43,7 @@ import reactor.util.Loggers;
  * Parser and cache of {@link Locked} methods. It looks up beans lazily, because its advisor is created before other
  * beans.
  */
-final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton {
+final class LockedMethodInterceptor implements LockUse.Methods, SmartInitializingSingleton {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
     private static final String JOINED = "the lock name joins a collection into one lock, so calls that share only some"
             + " elements do not exclude each other; add each = true to lock each element. If the elements form one key,"
@@ -56,17 +56,17 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
     private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
     private final List<Map.Entry<String, LockRequest>> fencedRequests = new CopyOnWriteArrayList<>();
     private final Set<String> warned = ConcurrentHashMap.newKeySet();
-    private final @Nullable ThreadTransactions ofThreads;
-    private final @Nullable ChainTransactions ofChains;
+    private final @Nullable BlockingTransactionPolicy ofThreads;
+    private final @Nullable ReactiveTransactionPolicy ofChains;
     private volatile boolean hasFenced;
 
-    LockedMethods(ConfigurableListableBeanFactory beans, PeriodicJobs jobs) {
+    LockedMethodInterceptor(ConfigurableListableBeanFactory beans, PeriodicJobs jobs) {
         this.jobs = jobs;
         this.beans = beans;
         this.coverage = new FenceCoverage(beans);
         this.ofThreads =
-                OptionalClasses.TRANSACTIONS && OptionalClasses.BLOCKING ? new ThreadTransactions(beans) : null;
-        this.ofChains = OptionalClasses.TRANSACTIONS ? new ChainTransactions(beans) : null;
+                OptionalClasses.TRANSACTIONS && OptionalClasses.BLOCKING ? new BlockingTransactionPolicy(beans) : null;
+        this.ofChains = OptionalClasses.TRANSACTIONS ? new ReactiveTransactionPolicy(beans) : null;
     }
 
     @Override
@@ -246,10 +246,10 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
 
     /** Check that reports an invalid annotation when its bean is created, rather than on the first call. */
     static final class BeanChecker implements BeanPostProcessor {
-        private final LockedMethods methods;
+        private final LockedMethodInterceptor methods;
         private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
 
-        BeanChecker(LockedMethods methods) {
+        BeanChecker(LockedMethodInterceptor methods) {
             this.methods = methods;
         }
 
@@ -340,7 +340,7 @@ final class LockedMethods implements LockUse.Methods, SmartInitializingSingleton
                 return Optional.empty();
             }
             PropertyRule.missingUnit(InvalidLockedException.where(annotation, method) + attribute, text)
-                    .ifPresent(LockedMethods.this::warnOnce);
+                    .ifPresent(LockedMethodInterceptor.this::warnOnce);
             try {
                 return Optional.of(DurationStyle.detectAndParse(text));
             } catch (IllegalArgumentException e) {

@@ -38,8 +38,8 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** The handling of selected requests, and the deletion of their keys. Loaded only if the application selects any. */
-final class KeyedRequests {
-    private static final Logger LOG = Loggers.getLogger(KeyedRequests.class);
+final class IdempotentRequestProcessor {
+    private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.idempotency.KeyedRequests");
 
     static final String POOL = "io.r2dbc.pool.ConnectionPool";
 
@@ -61,7 +61,7 @@ final class KeyedRequests {
             @Nullable R2dbcFencingGuard transactionGuard,
             Consumer<String> onUnseenJoin) {}
 
-    KeyedRequests(ApplicationContext beans, IdempotencyProperties properties) {
+    IdempotentRequestProcessor(ApplicationContext beans, IdempotencyProperties properties) {
         this.options = PropertyOptions.of(properties)
                 .canonicalBody(beans.getBeanProvider(CanonicalBody.class).getIfAvailable(CanonicalBody::json))
                 .observer(FencingGuardObserver.all(beans.getBeanProvider(FencingGuardObserver.class)
@@ -130,8 +130,9 @@ final class KeyedRequests {
                         () -> setup.intake().admit(length),
                         ticket -> BufferedBody.read(exchange, options, ticket)
                                 .flatMap(body -> attempt(exchange, key.get(), body)
-                                        .flatMap(attempt ->
-                                                new KeyedRequest(setup, attempt, exchange, body, chain).run(ticket))))
+                                        .flatMap(
+                                                attempt -> new IdempotentExchange(setup, attempt, exchange, body, chain)
+                                                        .run(ticket))))
                 .onErrorResume(
                         Problem.class, problem -> Mono.just(setup.intake().refuse(problem)))
                 .flatMap(response -> send(exchange.getResponse(), response))

@@ -23,12 +23,12 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 
 /** Post-processor that adds the fencing advice to {@link Fenced} R2DBC repositories before they are proxied. */
-final class FencedRepositories implements BeanPostProcessor {
+final class FencedRepositoryPostProcessor implements BeanPostProcessor {
     private static final String OPERATIONS = "entityOperations";
 
     private final ConfigurableListableBeanFactory beans;
 
-    FencedRepositories(ConfigurableListableBeanFactory beans) {
+    FencedRepositoryPostProcessor(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
     }
 

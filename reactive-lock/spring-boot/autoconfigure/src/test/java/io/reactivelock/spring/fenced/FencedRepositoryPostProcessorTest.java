@@ -36,7 +36,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 @Tag("full")
-class FencedRepositoriesTest {
+class FencedRepositoryPostProcessorTest {
     private static FencedShop shop;
 
     @BeforeAll

@@ -33,11 +33,11 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Answers questions about beans from their definitions. Only the search for pools creates lazy beans. */
-public final class Definitions {
+public final class BeanDefinitionInspector {
     private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
     private static final Set<String> INJECTING = Set.of("Autowired", "Inject", "Resource");
 
-    private Definitions() {}
+    private BeanDefinitionInspector() {}
 
     /** Returns the wanted classes of the beans that do not exist yet, such as the lazy ones, by the beans' names. */
     public static Map<String, Class<?>> uncreated(ConfigurableListableBeanFactory beans, Predicate<Class<?>> wanted) {
@@ -97,10 +97,11 @@ public final class Definitions {
     private static List<Type> injected(Class<?> bean, @Nullable Method factory) {
         List<Executable> calls =
                 new ArrayList<>(factory == null ? List.of(bean.getDeclaredConstructors()) : List.of(factory));
-        ReflectionUtils.doWithMethods(bean, calls::add, Definitions::isInjected);
+        ReflectionUtils.doWithMethods(bean, calls::add, BeanDefinitionInspector::isInjected);
         List<Type> types = new ArrayList<>();
         calls.forEach(call -> types.addAll(List.of(call.getGenericParameterTypes())));
-        ReflectionUtils.doWithFields(bean, field -> types.add(field.getGenericType()), Definitions::isInjected);
+        ReflectionUtils.doWithFields(
+                bean, field -> types.add(field.getGenericType()), BeanDefinitionInspector::isInjected);
         return types;
     }
 

@@ -13,7 +13,7 @@ import reactor.core.publisher.Mono;
  * could get the next turn, and read before this one has committed. All re-entries of the transaction take their turns
  * inside this one. Thread-safe.
  */
-final class KeptTurn {
+final class TransactionBoundLease {
     private final Lease outer;
 
     // Guarded by this
@@ -24,7 +24,7 @@ final class KeptTurn {
     /** The key of a turn among the resources of a transaction. It stays bound while an inner transaction runs. */
     record Key(Lease outer) {}
 
-    KeptTurn(Lease outer) {
+    TransactionBoundLease(Lease outer) {
         this.outer = outer;
     }
 

@@ -17,8 +17,8 @@ import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 
 @Tag("full")
-class JdbcQuestionsTest {
-    private static final JdbcQuestions PATIENT = new JdbcQuestions(Duration.ofMinutes(2));
+class JdbcSchemaProbeTest {
+    private static final JdbcSchemaProbe PATIENT = new JdbcSchemaProbe(Duration.ofMinutes(2));
 
     private static Connection connect() throws SQLException {
         PostgresServer server = PostgresServer.shared();
@@ -35,7 +35,7 @@ class JdbcQuestionsTest {
             String lock = "SELECT pg_advisory_lock(810039)::text";
             PATIENT.text(blocker, lock);
 
-            assertThatThrownBy(() -> new JdbcQuestions(Duration.ofMillis(50)).text(connection, lock))
+            assertThatThrownBy(() -> new JdbcSchemaProbe(Duration.ofMillis(50)).text(connection, lock))
                     .hasRootCauseInstanceOf(SocketTimeoutException.class);
             assertThat(PATIENT.wasRejected(connection)).isFalse();
         }

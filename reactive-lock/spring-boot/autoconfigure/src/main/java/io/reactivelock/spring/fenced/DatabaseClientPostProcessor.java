@@ -29,8 +29,8 @@ import reactor.core.publisher.Mono;
  * arrive as specific exceptions. Templates and repositories built on these clients inherit this. Spring has no R2DBC
  * exception translator that could be extended instead.
  */
-final class RefusalTranslator implements BeanPostProcessor {
-    private static final FenceErrors ERRORS = new FenceErrors(RefusalTranslator::state);
+final class DatabaseClientPostProcessor implements BeanPostProcessor {
+    private static final FenceErrors ERRORS = new FenceErrors(DatabaseClientPostProcessor::state);
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
@@ -98,17 +98,17 @@ final class RefusalTranslator implements BeanPostProcessor {
         private static GenericExecuteSpec aware(GenericExecuteSpec spec) {
             return spec.filter((statement, next) -> Flux.from(next.execute(statement))
                     .<RefusalAwareResult>map(RefusalAwareResult::new)
-                    .onErrorMap(RefusalTranslator::translate));
+                    .onErrorMap(DatabaseClientPostProcessor::translate));
         }
 
         @Override
         public <T> Mono<T> inConnection(Function<Connection, Mono<T>> action) {
-            return client.inConnection(action).onErrorMap(RefusalTranslator::translate);
+            return client.inConnection(action).onErrorMap(DatabaseClientPostProcessor::translate);
         }
 
         @Override
         public <T> Flux<T> inConnectionMany(Function<Connection, Flux<T>> action) {
-            return client.inConnectionMany(action).onErrorMap(RefusalTranslator::translate);
+            return client.inConnectionMany(action).onErrorMap(DatabaseClientPostProcessor::translate);
         }
     }
 
@@ -144,7 +144,7 @@ final class RefusalTranslator implements BeanPostProcessor {
         }
 
         private static <T> Publisher<T> aware(Publisher<T> answer) {
-            return Flux.from(answer).onErrorMap(RefusalTranslator::translate);
+            return Flux.from(answer).onErrorMap(DatabaseClientPostProcessor::translate);
         }
     }
 }

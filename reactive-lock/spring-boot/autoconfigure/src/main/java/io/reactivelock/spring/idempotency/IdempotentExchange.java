@@ -20,8 +20,8 @@ import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
 /** One request with a key, from the start of its transaction to its response. */
-final class KeyedRequest {
-    private final KeyedRequests.Setup setup;
+final class IdempotentExchange {
+    private final IdempotentRequestProcessor.Setup setup;
     private final Attempt attempt;
     private final ServerHttpResponse original;
     private final HeldResponse held;
@@ -36,8 +36,8 @@ final class KeyedRequest {
 
     private volatile boolean hasAnswered;
 
-    KeyedRequest(
-            KeyedRequests.Setup setup,
+    IdempotentExchange(
+            IdempotentRequestProcessor.Setup setup,
             Attempt attempt,
             ServerWebExchange exchange,
             BufferedBody body,
@@ -86,7 +86,7 @@ final class KeyedRequest {
                 : held.abandon()
                         .map(response -> Attempt.afterRollback(earlierHeaders, response))
                         .doOnNext(response -> {
-                            KeyedRequests.setHeaders(original, response);
+                            IdempotentRequestProcessor.setHeaders(original, response);
                             original.getHeaders().clearContentHeaders();
                         })
                         .then();

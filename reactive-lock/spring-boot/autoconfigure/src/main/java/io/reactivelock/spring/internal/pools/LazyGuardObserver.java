@@ -11,7 +11,7 @@ import org.springframework.beans.factory.ObjectProvider;
  * The application's guard observers, for a guard that exists before them: meters can depend on the {@code DataSource}.
  * Events before the end of the singletons' creation are not reported.
  */
-final class LateObservers implements FencingGuardObserver {
+final class LazyGuardObserver implements FencingGuardObserver {
     private volatile FencingGuardObserver all = NONE;
 
     void resolve(ObjectProvider<FencingGuardObserver> observers) {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param database the name of the database, or empty if nobody has asked
  */
-public record GuardAccess(PoolState state, boolean isReadOnly, String database) {
+public record ProbeResult(PoolState state, boolean isReadOnly, String database) {
     /** Both queries reply with one text: 1 for a read-only session, the access to the guard from 0 to 3, and a name. */
     private static final String OF_POSTGRES = """
             SELECT pg_catalog.concat(pg_catalog.current_setting('transaction_read_only')::pg_catalog.bool::pg_catalog.int4,
@@ -29,8 +29,8 @@ public record GuardAccess(PoolState state, boolean isReadOnly, String database) 
                 ELSE '2' END, COALESCE(DATABASE(), ''))""";
 
     /** Returns a state that needs no question. */
-    static GuardAccess of(PoolState state) {
-        return new GuardAccess(state, false, "");
+    static ProbeResult of(PoolState state) {
+        return new ProbeResult(state, false, "");
     }
 
     /** Returns the query for a product, or null if the guard does not know that product. */
@@ -57,7 +57,7 @@ public record GuardAccess(PoolState state, boolean isReadOnly, String database) 
      *
      * @param isDeclaredReadOnly whether the pool lends its connections as read-only
      */
-    static GuardAccess parse(String reply, boolean isDeclaredReadOnly) {
+    static ProbeResult parse(String reply, boolean isDeclaredReadOnly) {
         boolean isReadOnly = isDeclaredReadOnly || reply.charAt(0) == '1';
         PoolState state = switch (reply.charAt(1)) {
             case '0' -> PoolState.NO_SCHEMA;
@@ -65,10 +65,10 @@ public record GuardAccess(PoolState state, boolean isReadOnly, String database) 
             case '2' -> isReadOnly ? PoolState.REPLICA : PoolState.NO_RIGHT;
             default -> isReadOnly ? PoolState.REPLICA : PoolState.FENCED;
         };
-        return new GuardAccess(state, isReadOnly, reply.substring(2));
+        return new ProbeResult(state, isReadOnly, reply.substring(2));
     }
 
-    GuardAccess with(PoolState other) {
-        return new GuardAccess(other, isReadOnly, database);
+    ProbeResult with(PoolState other) {
+        return new ProbeResult(other, isReadOnly, database);
     }
 }

@@ -19,14 +19,14 @@ import reactor.util.context.ContextView;
  * Judges the transaction that a chain has when it subscribes to a reactive locked method. The method may lock inside that
  * transaction if it suspends it, because its own one then ends before the release. Loaded only with spring-tx.
  */
-final class ChainTransactions {
+final class ReactiveTransactionPolicy {
     private static final boolean HAS_R2DBC =
             OptionalClasses.has("org.springframework.r2dbc.connection.R2dbcTransactionManager");
 
     private final BeanFactory beans;
-    private final OccupyingWaiters waiters = new OccupyingWaiters();
+    private final PoolStarvationDiagnostics waiters = new PoolStarvationDiagnostics();
 
-    ChainTransactions(BeanFactory beans) {
+    ReactiveTransactionPolicy(BeanFactory beans) {
         this.beans = beans;
     }
 
@@ -36,13 +36,13 @@ final class ChainTransactions {
 
     /** Tells whether a call may lock inside a transaction. That holds from its start until its method begins. */
     static boolean isAdmitted(ContextView context) {
-        return context.hasKey(ChainTransactions.class);
+        return context.hasKey(ReactiveTransactionPolicy.class);
     }
 
     /** Notes that a call has its locks, and returns the Context of its method, whose locks are judged by themselves. */
     static Context endAdmission(Context context) {
-        context.<Runnable>getOrEmpty(ChainTransactions.class).ifPresent(Runnable::run);
-        return context.delete(ChainTransactions.class);
+        context.<Runnable>getOrEmpty(ReactiveTransactionPolicy.class).ifPresent(Runnable::run);
+        return context.delete(ReactiveTransactionPolicy.class);
     }
 
     /** Runs a call that is admitted. */
@@ -51,7 +51,7 @@ final class ChainTransactions {
         return Flux.from(locked)
                 .onErrorMap(waiters::explain)
                 .doFinally(end -> leave.run())
-                .contextWrite(context -> context.put(ChainTransactions.class, leave));
+                .contextWrite(context -> context.put(ReactiveTransactionPolicy.class, leave));
     }
 
     boolean admits(ContextView context, ProxyMethodInvocation call) {
@@ -69,7 +69,7 @@ final class ChainTransactions {
             return true;
         }
         long connections = outer.getResources().keySet().stream()
-                .filter(key -> !(key instanceof KeptTurn.Key))
+                .filter(key -> !(key instanceof TransactionBoundLease.Key))
                 .count();
         return HAS_R2DBC && connections == 1 && R2dbc.owns(own.manager(beans), outer);
     }

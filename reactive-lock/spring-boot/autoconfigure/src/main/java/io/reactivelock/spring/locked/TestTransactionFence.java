@@ -28,12 +28,14 @@ import reactor.core.publisher.Mono;
  * The fence of a locked method inside the transaction of a test. That transaction began before the lock, and can span
  * several leases, so each lease is checked in it. Enforced tables then accept its writes.
  */
-final class TestChecks {
-    private TestChecks() {}
+final class TestTransactionFence {
+    private TestTransactionFence() {}
 
     /** Tells whether the method will write in the transaction of a test. */
     static boolean apply(FencingGuard guard) {
-        return guard instanceof JdbcFencingGuard && !ThreadTransactions.isAdmitted() && ThreadTransactions.isOfTest();
+        return guard instanceof JdbcFencingGuard
+                && !BlockingTransactionPolicy.isAdmitted()
+                && BlockingTransactionPolicy.isOfTest();
     }
 
     /** The locks of an earlier test can have left a higher fence. The rejection would abort the whole transaction. */

@@ -10,7 +10,7 @@ import org.springframework.transaction.CannotCreateTransactionException;
  * The callers that wait for a lock inside a transaction. Each keeps a connection, so that a holder can find its pool empty.
  * This class counts them, and explains the errors that follow. Thread-safe.
  */
-final class OccupyingWaiters {
+final class PoolStarvationDiagnostics {
     private final AtomicInteger count = new AtomicInteger();
 
     /** Counts a caller, and returns the action that ends its wait. That action may run several times. */

@@ -15,7 +15,7 @@ import java.time.Duration;
  *
  * @param limit the longest wait for a reply
  */
-record JdbcQuestions(Duration limit) {
+record JdbcSchemaProbe(Duration limit) {
     private static final HiddenPart TRANSACTION = new HiddenPart(
             "whether it is in a transaction",
             "a fence can undo the settings that its source has left uncommitted",
@@ -26,12 +26,12 @@ record JdbcQuestions(Duration limit) {
      *
      * @param isShared whether the connection is in the transaction of a wrapper, which the question must not end
      */
-    GuardAccess access(Connection connection, boolean isShared) throws SQLException {
-        String sql = GuardAccess.query(connection.getMetaData().getDatabaseProductName());
+    ProbeResult access(Connection connection, boolean isShared) throws SQLException {
+        String sql = ProbeResult.query(connection.getMetaData().getDatabaseProductName());
         if (sql == null) {
-            return GuardAccess.of(PoolState.OTHER_PRODUCT);
+            return ProbeResult.of(PoolState.OTHER_PRODUCT);
         }
-        return GuardAccess.parse(isShared ? reply(connection, sql) : text(connection, sql), connection.isReadOnly());
+        return ProbeResult.parse(isShared ? reply(connection, sql) : text(connection, sql), connection.isReadOnly());
     }
 
     /**

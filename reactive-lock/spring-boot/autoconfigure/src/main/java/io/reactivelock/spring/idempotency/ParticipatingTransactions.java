@@ -23,12 +23,12 @@ import reactor.core.publisher.Mono;
  * otherwise                             rolls back, and the client gets the rule
  * </pre>
  */
-final class Parts {
+final class ParticipatingTransactions {
     private final Function<Isolation, Mono<Void>> restart;
     private final Consumer<Problem> stop;
     private final Function<String, StatementKind> kinds;
     private final Mono<Isolation> ofSession;
-    private final Effects effects = new Effects();
+    private final WriteTracker effects = new WriteTracker();
     private final Set<Part> running = new HashSet<>();
     private Isolation level = Isolation.SESSION;
     private Mono<Void> ready = Mono.empty();
@@ -36,7 +36,7 @@ final class Parts {
     private boolean hasFailedPart;
 
     /** @param stop ends the request, so that no exception handler can hide the problem */
-    Parts(
+    ParticipatingTransactions(
             Function<Isolation, Mono<Void>> restart,
             Mono<Isolation> ofSession,
             Consumer<Problem> stop,
@@ -72,7 +72,7 @@ final class Parts {
 
         /** Returns whether no other part is running. */
         boolean end(boolean hasFailed) {
-            synchronized (Parts.this) {
+            synchronized (ParticipatingTransactions.this) {
                 hasFailedPart |= hasFailed && !isReadOnly;
                 running.remove(this);
                 return running.isEmpty();

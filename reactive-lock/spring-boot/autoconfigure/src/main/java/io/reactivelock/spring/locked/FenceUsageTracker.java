@@ -4,8 +4,8 @@ import io.reactivelock.Lease;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.spring.internal.OptionalClasses;
-import io.reactivelock.spring.internal.pools.FencedMethods.Run;
-import io.reactivelock.spring.internal.pools.FencedMethods.Watch;
+import io.reactivelock.spring.internal.pools.UnfencedMethodDetector.Run;
+import io.reactivelock.spring.internal.pools.UnfencedMethodDetector.Watch;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Counts the runs of one locked method until it has used a fenced connection. Its methods run inside the locks. */
-final class MethodFence {
+final class FenceUsageTracker {
     private volatile @Nullable Watch watch;
 
     void watchWith(Watch given) {
@@ -27,7 +27,7 @@ final class MethodFence {
 
     Optional<Object> run(ThreadLeases.Call<Optional<Object>, Throwable> method) throws Throwable {
         Watch active = active();
-        if (active == null || (OptionalClasses.TRANSACTIONS && ThreadTransactions.isOfTest())) {
+        if (active == null || (OptionalClasses.TRANSACTIONS && BlockingTransactionPolicy.isOfTest())) {
             return method.run();
         }
         List<BoundLease> leases = ThreadLeases.all();

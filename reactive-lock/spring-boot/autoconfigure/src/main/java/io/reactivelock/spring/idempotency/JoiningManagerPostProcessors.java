@@ -27,8 +27,8 @@ import reactor.core.publisher.Mono;
  * Post-processors that put a {@link JoiningManager} in front of the application's managers. These beans stay as they
  * are, because applications inject them by their class, and no proxy can override their final methods.
  */
-final class JoiningManagers {
-    private JoiningManagers() {}
+final class JoiningManagerPostProcessors {
+    private JoiningManagerPostProcessors() {}
 
     /** Serves {@code @Transactional}, with any qualifier. It must exist before the first advisor. */
     static final class ForAnnotations implements BeanPostProcessor, PriorityOrdered {

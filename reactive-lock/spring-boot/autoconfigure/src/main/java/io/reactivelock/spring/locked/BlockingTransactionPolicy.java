@@ -32,7 +32,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * any other                                         is refused by the client
  * </pre>
  */
-final class ThreadTransactions {
+final class BlockingTransactionPolicy {
     private static final boolean HAS_TESTS =
             OptionalClasses.has("org.springframework.test.context.transaction.TestTransaction");
 
@@ -40,9 +40,9 @@ final class ThreadTransactions {
     private static final ThreadLocal<@Nullable Runnable> ADMITTED = new ThreadLocal<>();
 
     private final BeanFactory beans;
-    private final OccupyingWaiters waiters = new OccupyingWaiters();
+    private final PoolStarvationDiagnostics waiters = new PoolStarvationDiagnostics();
 
-    ThreadTransactions(BeanFactory beans) {
+    BlockingTransactionPolicy(BeanFactory beans) {
         this.beans = beans;
     }
 

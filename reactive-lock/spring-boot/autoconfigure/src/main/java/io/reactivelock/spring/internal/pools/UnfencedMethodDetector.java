@@ -17,7 +17,7 @@ import reactor.util.Loggers;
  * The locked methods that should be fenced, and are not. The start finds some of them. The others show by never using a
  * fenced connection, so each method is watched until it first does. Thread-safe.
  */
-public final class FencedMethods {
+public final class UnfencedMethodDetector {
     private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
 
     /** Enough runs for a method that sometimes returns before its first statement. */
@@ -29,7 +29,7 @@ public final class FencedMethods {
     /** Tells for the lease of each watched run whether it has got a fenced connection. */
     private final Map<FencingToken, AtomicBoolean> running = new ConcurrentHashMap<>();
 
-    FencedMethods(BooleanSupplier hasFencedPool) {
+    UnfencedMethodDetector(BooleanSupplier hasFencedPool) {
         this.hasFencedPool = hasFencedPool;
     }
 

@@ -22,7 +22,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * in auto-commit
  * </pre>
  */
-final class SharedConnections {
+final class SharedConnectionDetector {
     /**
      * The addresses whose pools have turned auto-commit off themselves. Their holders need no second loan, for which
      * they would wait for each other in a busy pool.
