@@ -29,13 +29,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-core</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
       <scope>test</scope>

@@ -50,13 +50,6 @@
       <scope>test</scope>
     </dependency>
     <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-core</artifactId>
-      <version>${project.version}</version>
-      <type>test-jar</type>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>io.projectreactor.tools</groupId>
       <artifactId>blockhound</artifactId>
       <scope>test</scope>
