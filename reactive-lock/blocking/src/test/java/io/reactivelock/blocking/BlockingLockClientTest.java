@@ -235,7 +235,7 @@ class BlockingLockClientTest {
     }
 
     @Test
-    void moreWaitersThanCarriersAllGetTheirTurn() throws Exception { // G1
+    void everyWaiterAcquiresWhenWaitersOutnumberCarrierThreads() throws Exception { // G1
         assumeTrue(Runtime.version().feature() >= 21, "virtual threads need Java 21");
         ExecutorService threads = (ExecutorService)
                 Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);

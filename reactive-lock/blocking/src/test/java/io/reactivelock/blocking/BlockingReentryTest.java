@@ -101,7 +101,7 @@ class BlockingReentryTest {
     }
 
     @Test
-    void aTaskThatAWorkerRunsWhileItWaitsDoesNotEnter() throws Exception { // A21
+    void aStolenTaskDoesNotReenterTheWorkersLock() throws Exception { // A21
         onWorker(() -> {
             locks.runWithLock(AGAIN, outer -> {
                 help(this::expectRefusal);
@@ -126,7 +126,7 @@ class BlockingReentryTest {
     }
 
     @Test
-    void theOwnCodeOfAWorkerEnters() throws Exception { // A21
+    void aForkJoinWorkerReentersItsOwnLock() throws Exception { // A21
         Runnable holder = () -> {
             locks.runWithLock(AGAIN, outer -> {
                 reenter();

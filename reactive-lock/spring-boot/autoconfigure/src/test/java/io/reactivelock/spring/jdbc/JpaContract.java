@@ -98,7 +98,7 @@ abstract class JpaContract {
     }
 
     @Test
-    void keepsThePoolsTypeAndStoresTheLocksBesideIt() {
+    void keepsThePoolsTypeAndStoresTheLocksInItsDatabase() {
         assertThat(context.getBean("dataSource")).isInstanceOf(HikariDataSource.class);
         assertThat(context.getBean(LockBackend.class)).isInstanceOf(JdbcLockBackend.class);
     }

@@ -174,7 +174,7 @@ class JpaOnPostgresTest extends JpaContract {
     }
 
     @Test
-    void leavesNoPoolUnfencedInSilence(CapturedOutput output) {
+    void neverLeavesAPoolUnfencedSilently(CapturedOutput output) {
         SpringApplicationBuilder withoutJpa = new SpringApplicationBuilder(
                         TwoPools.class, InMemoryLocks.class, Boot.class)
                 .web(WebApplicationType.NONE)

@@ -64,7 +64,7 @@ class BalancedReadsTest {
 
     @ParameterizedTest(name = "first connection to the primary: {0}")
     @ValueSource(booleans = {false, true})
-    @DisplayName("E24: on JDBC, a holder gets only a connection that has shown its token")
+    @DisplayName("E24: on JDBC, a holder gets only a connection whose replica has its token")
     void checksEachJdbcConnection(boolean startsOnPrimary) throws SQLException {
         try (TcpProxy balancer = balancer(startsOnPrimary);
                 JdbcShop shop = new JdbcShop()) {
@@ -111,7 +111,7 @@ class BalancedReadsTest {
     /** This pool lends its connections in turns, so the one after a check is always the other one. */
     @ParameterizedTest(name = "first connection to the primary: {0}")
     @ValueSource(booleans = {false, true})
-    @DisplayName("E24: on R2DBC, a holder gets only a connection that has shown its token")
+    @DisplayName("E24: on R2DBC, a holder gets only a connection whose replica has its token")
     void checksEachR2dbcConnection(boolean startsOnPrimary) {
         try (TcpProxy balancer = balancer(startsOnPrimary);
                 R2dbcShop shop = new R2dbcShop()) {

@@ -76,7 +76,7 @@ class DevelopmentTest {
     }
 
     @Test
-    void theVariableForATestServerStopsNoStart() {
+    void aTestServerVariableDoesNotFailStartup() {
         try (ConfigurableApplicationContext context = Applications.start(
                 beans -> beans.getEnvironment()
                         .getPropertySources()
@@ -91,7 +91,7 @@ class DevelopmentTest {
     }
 
     @Test
-    void aPoolInARefreshScopeIsJudgedByItsTarget() {
+    void reportsTheTargetOfARefreshScopedPool() {
         try (ConfigurableApplicationContext context = Applications.start(
                 beans -> {
                     RootBeanDefinition target = new RootBeanDefinition(DataSource.class, DevelopmentTest::h2);
@@ -109,7 +109,7 @@ class DevelopmentTest {
     }
 
     @Test
-    void aPoolUnderJtaIsLeftAloneAndNamed() {
+    void reportsAJtaPoolAndDoesNotProxyIt() {
         try (JdbcShop shop = new JdbcShop()) {
             HikariDataSource pool = h2();
             shop.start(
@@ -125,7 +125,7 @@ class DevelopmentTest {
     }
 
     @Test
-    void aBeanOfAFinalClassKeepsItAndIsNamed() {
+    void reportsABeanOfAFinalClassAndKeepsItsType() {
         try (JdbcShop shop = new JdbcShop()) {
             shop.start(
                     beans -> {

@@ -40,7 +40,7 @@ class ForeignSourcesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void refusesLockedWorkInTheTransactionOfAnUnknownWrapper(boolean handlesClose) {
+    void rejectsLockedWorkInTheTransactionOfAnUnknownWrapper(boolean handlesClose) {
         SharingSource source = new SharingSource(shop.pool(main), handlesClose);
         shop.start(source);
         String earlier = Site.newSku();
@@ -86,7 +86,7 @@ class ForeignSourcesTest {
     }
 
     @Test
-    void namesASourceThatRejectsTheGuardsSqlAndLeavesItToOtherCode() {
+    void reportsADataSourceThatRejectsTheProbeButServesUnlockedCode() {
         shop.start(beans -> {
             JdbcShop.primary(beans, () -> shop.pool(main));
             beans.registerBean(
@@ -110,7 +110,7 @@ class ForeignSourcesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void locksBehindAnSqlFirewallStopTheStart(boolean isMySql) throws SQLException {
+    void startupFailsIfTheLocksAreBehindAnSqlFirewall(boolean isMySql) throws SQLException {
         try (DruidDataSource walled = druid(isMySql ? Site.sharedOnMySql("main") : main)) {
             walled.setFilters("wall");
 

@@ -88,7 +88,7 @@ class JdbcPoolsTest {
     }
 
     @Test
-    void aForeignDatabaseIsNamedAndLeftAloneUntilItHasTheGuard(CapturedOutput output) {
+    void reportsAnotherDatabaseAsUnfencedUntilItHasTheSchema(CapturedOutput output) {
         Site foreign = Site.create();
         startWithSecond(shop.pool(foreign));
         assertThat(output).contains("Fenced pools: [dataSource]. Not fenced: [second], because its database lacks");
@@ -129,7 +129,7 @@ class JdbcPoolsTest {
     }
 
     @Test
-    void onePropertyLeavesOnlyTheAdvance() {
+    void onlyAdvancesTheFenceIfConnectionFencingIsOff() {
         HikariDataSource pool = shop.pool(main);
         shop.start(pool, "reactive-lock.fencing.connections=false");
 
@@ -144,7 +144,7 @@ class JdbcPoolsTest {
     }
 
     @Test
-    void anOutdatedSchemaStopsTheStart(CapturedOutput output) {
+    void anOutdatedSchemaFailsStartup(CapturedOutput output) {
         Site outdated = Site.create().withGuard();
         outdated.execute("DROP PROCEDURE fencing_guard3_enter");
 
@@ -154,7 +154,7 @@ class JdbcPoolsTest {
     }
 
     @Test
-    void anUnreachableDatabaseDoesNotStopTheStart() {
+    void anUnreachableDatabaseDoesNotFailStartup() {
         shop.start(
                 shop.pool(main.onPort(Ports.free())),
                 "reactive-lock.initialize-schema=never",

@@ -351,7 +351,7 @@ class JdbcShapesTest {
     @ParameterizedTest
     @EnumSource(names = {"TENANT_SELECTED_FOR_HIBERNATE", "TENANT_LENT_TO_HIBERNATE"})
     @Tag("nightly")
-    void hibernatesProviderKeepsItsClassAndFencesEachLoanForATenant(Shape shape) {
+    void hibernatesProviderKeepsItsClassAndFencesEachTenantConnection(Shape shape) {
         start(shape, Site.shared("other"));
         Object provider = shop.context()
                 .getBean(EntityManagerFactory.class)
@@ -472,7 +472,7 @@ class JdbcShapesTest {
 
     @Test
     @Tag("nightly")
-    void aQuestionKeepsTheTransactionThatARouterHasBegun() {
+    void schemaProbeDoesNotRollBackTheRoutersTransaction() {
         Site site = Site.create();
         site.execute("CREATE TABLE tenant.plain (LIKE plain INCLUDING ALL)");
         HikariDataSource manual = shop.pool(site);

@@ -72,7 +72,7 @@ class JdbcTransactionsTest {
     }
 
     @Test
-    void theLocksInsideSuchAMethodAreJudgedByThemselves() {
+    void checksNestedLocksAgainstTheMethodsOwnTransaction() {
         assertThatThrownBy(() ->
                         sales.inTransaction(() -> sales.apart(Site.newSku(), () -> sales.locked("other", () -> {}))))
                 .isInstanceOf(IllegalTransactionStateException.class);
@@ -121,7 +121,7 @@ class JdbcTransactionsTest {
     }
 
     @Test
-    void aStatementAfterTheLeaseNamesTheWayOut() {
+    void aStatementAfterTheLeaseFailsAndExplainsTheFix() {
         String sku = Site.newSku();
 
         sales.locked(sku, () -> {
@@ -175,7 +175,7 @@ class JdbcTransactionsTest {
     }
 
     @Test
-    void aTransactionKeepsItsTurnUntilItEnds() { // A18
+    void aNestedCallBlocksOthersUntilItsTransactionEnds() { // A18
         String sku = Site.newSku();
         BlockingLockClient locks = shop.context().getBean(BlockingLockClient.class);
         Supplier<Boolean> isFreeForABranch = () -> {
@@ -198,7 +198,7 @@ class JdbcTransactionsTest {
     }
 
     @Test
-    void aTaskOfATransactionEntersItsTurn() { // A18
+    void aTaskStartedInATransactionSharesItsNestedLease() { // A18
         String sku = Site.newSku();
         CompletableFuture<Boolean> hasEntered = new CompletableFuture<>();
         CompletableFuture<Boolean> hasCommitted = new CompletableFuture<>();

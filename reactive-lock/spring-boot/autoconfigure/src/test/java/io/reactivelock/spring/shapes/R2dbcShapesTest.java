@@ -132,13 +132,13 @@ class R2dbcShapesTest {
             mode = EnumSource.Mode.EXCLUDE,
             names = {"DRIVER", "TENANT_TARGETS"})
     @Tag("nightly")
-    void isFencedInAFurtherShape(Shape shape) {
+    void isFencedInOtherConfigurations(Shape shape) {
         isFenced(shape);
     }
 
     @Test
     @Tag("nightly")
-    void aTenantWithoutTheGuardIsNamedAndStillWorks(CapturedOutput output) {
+    void aTenantWithoutTheSchemaIsReportedAndStillWorks(CapturedOutput output) {
         Site bare = Site.create();
         shop.start(
                 new Router(shop.pool(main), Map.of("b", shop.pool(bare))),
@@ -177,7 +177,7 @@ class R2dbcShapesTest {
 
     @Test
     @Tag("nightly")
-    void anOutdatedSchemaStopsTheStart() {
+    void anOutdatedSchemaFailsStartup() {
         Site outdated = Site.create().withGuard();
         outdated.execute("DROP PROCEDURE fencing_guard3_enter");
 
@@ -187,7 +187,7 @@ class R2dbcShapesTest {
 
     @Test
     @Tag("nightly")
-    void onePropertyLeavesOnlyTheAdvance() {
+    void onlyAdvancesTheFenceIfConnectionFencingIsOff() {
         String sku = Site.newSku();
         shop.start(shop.pool(main), "reactive-lock.fencing.connections=false");
 

@@ -64,7 +64,7 @@ class R2dbcTransactionsTest {
     }
 
     @Test
-    void theLocksInsideSuchAMethodAreJudgedByThemselves() {
+    void checksNestedLocksAgainstTheMethodsOwnTransaction() {
         assertThatThrownBy(() ->
                         await(sales.inTransaction(sales.apart(Site.newSku(), sales.locked("other", Mono.empty())))))
                 .isInstanceOf(IllegalTransactionStateException.class);
@@ -82,7 +82,7 @@ class R2dbcTransactionsTest {
     }
 
     @Test
-    void aWriteAfterTheLeaseNamesTheWayOut() {
+    void aWriteAfterTheLeaseFailsAndExplainsTheFix() {
         String sku = Site.newSku();
         AtomicReference<Context> ofHolder = new AtomicReference<>(Context.empty());
         await(sales.locked(
@@ -129,7 +129,7 @@ class R2dbcTransactionsTest {
     }
 
     @Test
-    void aTransactionKeepsItsTurnUntilItEnds() { // A18
+    void aNestedCallBlocksOthersUntilItsTransactionEnds() { // A18
         String sku = Site.newSku();
         List<Boolean> wasFree = new CopyOnWriteArrayList<>();
 
@@ -150,7 +150,7 @@ class R2dbcTransactionsTest {
     }
 
     @Test
-    void anErrorAfterAReentryRollsItsWriteBack() {
+    void anErrorAfterANestedCallRollsItsWriteBack() {
         String sku = Site.newSku();
 
         assertThatThrownBy(() -> await(sales.transactional(

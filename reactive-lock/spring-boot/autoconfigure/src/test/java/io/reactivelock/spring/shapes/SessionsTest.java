@@ -233,7 +233,7 @@ class SessionsTest {
     }
 
     @Test
-    void aChangedConvertedValueStillRefusesTheLock() {
+    void rejectsALockAfterAConvertedValueHasChanged() {
         inView((entities, basket) -> {
             basket.note = new Note("urgent");
 

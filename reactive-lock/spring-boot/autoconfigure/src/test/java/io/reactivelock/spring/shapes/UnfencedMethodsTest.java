@@ -224,7 +224,7 @@ class UnfencedMethodsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("nightly")
-    void namesAMethodThatNoProxiedInterfaceDeclares(boolean isLazy, CapturedOutput output) {
+    void reportsAMethodThatNoProxiedInterfaceDeclares(boolean isLazy, CapturedOutput output) {
         String[] settings = {"spring.aop.proxy-target-class=false", "spring.main.lazy-initialization=" + isLazy};
         assertThatThrownBy(() -> shop.start(onJdbc(DemandingHidden.class), settings))
                 .hasStackTraceContaining("Demanding.sell: Spring proxies only the bean's interfaces");
@@ -257,7 +257,7 @@ class UnfencedMethodsTest {
     @ParameterizedTest
     @ValueSource(classes = {Hidden.class, Locking.class})
     @Tag("nightly")
-    void aMissingSchemaStopsALazyStart(Class<?> service) {
+    void aMissingSchemaFailsStartupWithLazyInitialization(Class<?> service) {
         HikariDataSource pool = shop.pool(Site.create());
 
         assertThatThrownBy(() -> Applications.start(
@@ -272,7 +272,7 @@ class UnfencedMethodsTest {
     }
 
     @Test
-    void namesABlockingMethodThatNeverUsesAFencedConnection(CapturedOutput output) {
+    void reportsABlockingMethodThatNeverUsesAFencedConnection(CapturedOutput output) {
         shop.start(onJdbc(), "reactive-lock.store=memory");
         JdbcTemplate unseen = new JdbcTemplate(shop.pool(main));
         String sku = Site.newSku();
@@ -294,7 +294,7 @@ class UnfencedMethodsTest {
 
     @Test
     @Tag("nightly")
-    void namesAReactiveMethodThatNeverUsesAFencedConnection() {
+    void reportsAReactiveMethodThatNeverUsesAFencedConnection() {
         try (ConfigurableApplicationContext context =
                 Applications.start(onR2dbc(Reactive.class), "reactive-lock.store=memory")) {
             Reactive sales = context.getBean(Reactive.class);
@@ -311,7 +311,7 @@ class UnfencedMethodsTest {
 
     @Test
     @Tag("nightly")
-    void namesTheMethodsOfALeaderInBothWays(CapturedOutput output) {
+    void reportsUnfencedLeaderMethods(CapturedOutput output) {
         shop.start(onJdbc(Leading.class), "reactive-lock.store=memory");
         Leading leading = shop.context().getBean(Leading.class);
         assertThat(unfenced(shop.context())).containsExactly("Leading.reactive");

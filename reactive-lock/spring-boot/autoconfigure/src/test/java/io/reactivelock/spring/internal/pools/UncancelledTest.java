@@ -25,8 +25,8 @@ class UncancelledTest {
             (proxy, method, arguments) -> Mono.fromRunnable(closes::incrementAndGet));
 
     @Test
-    @DisplayName("a loan whose connection arrives during the cancellation closes it, and signals nothing")
-    void signalsNoEmptyLoan() {
+    @DisplayName("closes a connection that arrives during the cancellation, and signals nothing")
+    void doesNotCompleteEmptyWhenCancellationWinsTheRace() {
         Sinks.One<Connection> steps = Sinks.one();
         Borrower borrower = new Borrower();
         Uncancelled.orUndo(steps.asMono(), Connection::close).subscribe(borrower);
