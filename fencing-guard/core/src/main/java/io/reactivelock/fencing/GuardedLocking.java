@@ -23,28 +23,26 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
 
     <T> Mono<T> one(GrantRetry grant, Function<? super Lease, ? extends Mono<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return locks.<T>withLock(grant.request(), lease -> {
-                    RolledBackWrites rolledBack = new RolledBackWrites();
-                    return advance(grant, lease)
-                            .then(Mono.<T>defer(() -> work.apply(advanced(lease))))
-                            .doOnSuccess(value -> rolledBack.requireNone())
-                            .doOnCancel(() -> CancelledWork.record(lease))
-                            .contextWrite(context -> rolledBack.putInto(context.delete(guard.fence())));
-                })
+        return locks.<T>withLock(
+                        grant.request(),
+                        lease -> advance(grant, lease)
+                                .then(Mono.<T>defer(() -> work.apply(advanced(lease))))
+                                .as(RolledBackWrites::failIfAny)
+                                .doOnCancel(() -> CancelledWork.record(lease))
+                                .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
                 .onErrorResume(e -> grant.failed(e, again -> one(again, work), Mono::error));
     }
 
     <T> Flux<T> many(GrantRetry grant, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return locks.<T>withLockMany(grant.request(), lease -> {
-                    RolledBackWrites rolledBack = new RolledBackWrites();
-                    return advance(grant, lease)
-                            .thenMany(Flux.defer(() -> Flux.<T>from(work.apply(advanced(lease)))))
-                            .doOnComplete(rolledBack::requireNone)
-                            .doOnCancel(() -> CancelledWork.record(lease))
-                            .contextWrite(context -> rolledBack.putInto(context.delete(guard.fence())));
-                })
+        return locks.<T>withLockMany(
+                        grant.request(),
+                        lease -> advance(grant, lease)
+                                .thenMany(Flux.defer(() -> Flux.<T>from(work.apply(advanced(lease)))))
+                                .as(RolledBackWrites::failIfAny)
+                                .doOnCancel(() -> CancelledWork.record(lease))
+                                .contextWrite(context -> context.delete(guard.fence())))
                 .contextWrite(context -> context.put(guard.fence(), guard))
                 .onErrorResume(e -> grant.failed(e, again -> many(again, work), Flux::error));
     }

@@ -211,10 +211,19 @@ class SharedPoolTest extends VirtualTimeFixture {
                         Connection::close)
                 .next();
 
+        Mono<Void> withUnusedRollback = Mono.usingWhen(
+                fenced,
+                connection -> {
+                    Mono<Void> rollback = Mono.from(connection.rollbackTransaction());
+                    return execute(connection, Bank.insert(1)).onErrorResume(e -> rollback);
+                },
+                Connection::close);
         Mono<Void> write = leaveATransactionOpen().then(insert(fenced));
 
         for (Mono<Void> call : List.of(
-                locked(write), locked(leaveATransactionOpen().then(firstCount).then()))) {
+                locked(write),
+                locked(leaveATransactionOpen().then(withUnusedRollback)),
+                locked(leaveATransactionOpen().then(firstCount).then()))) {
             assertThat(call.toFuture())
                     .failsWithin(Patience.LIMIT)
                     .withThrowableThat()

@@ -2,6 +2,8 @@ package io.reactivelock.fencing.internal.turns;
 
 import io.reactivelock.fencing.FencingGuardException;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
@@ -13,19 +15,36 @@ import reactor.util.context.ContextView;
 public final class RolledBackWrites {
     private volatile @Nullable FencingGuardException failure;
 
-    public Context putInto(Context context) {
+    private RolledBackWrites() {}
+
+    /** Replaces the call's result with an error if one of its writes was rolled back. */
+    public static <T> Mono<T> failIfAny(Mono<T> call) {
+        return Mono.defer(() -> {
+            RolledBackWrites writes = new RolledBackWrites();
+            return call.doOnSuccess(value -> writes.requireNone()).contextWrite(writes::putInto);
+        });
+    }
+
+    /** Replaces the call's completion with an error if one of its writes was rolled back. */
+    public static <T> Flux<T> failIfAny(Flux<T> call) {
+        return Flux.defer(() -> {
+            RolledBackWrites writes = new RolledBackWrites();
+            return call.doOnComplete(writes::requireNone).contextWrite(writes::putInto);
+        });
+    }
+
+    private Context putInto(Context context) {
         return context.put(RolledBackWrites.class, this);
     }
 
-    /** Throws if one of this call's writes was rolled back. */
-    public void requireNone() {
+    private void requireNone() {
         FencingGuardException reported = failure;
         if (reported != null) {
             throw reported;
         }
     }
 
-    /** Reports a write to the borrower's locked call. Without one, as under a leader's lease, only the log has it. */
+    /** Reports a write to the borrower's locked call. A holder that manages its own lease only gets a warning. */
     public static void report(ContextView borrower, String lockName) {
         RolledBackWrites call = borrower.getOrDefault(RolledBackWrites.class, null);
         if (call != null) {

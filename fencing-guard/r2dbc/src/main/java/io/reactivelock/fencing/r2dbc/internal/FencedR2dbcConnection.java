@@ -191,8 +191,8 @@ final class FencedR2dbcConnection {
     }
 
     Mono<Void> begin(@Nullable TransactionDefinition definition) {
-        controller.markDemarcated();
-        return submit(() -> OptionalSteps.then(controller.recoverFromDeadlock(), () -> controller.begin(definition)));
+        return submit(() -> OptionalSteps.then(controller.recoverFromDeadlock(), () -> controller.begin(definition)))
+                .doFirst(controller::markDemarcated);
     }
 
     /**
@@ -200,16 +200,16 @@ final class FencedR2dbcConnection {
      * If it need not wait, or a lease had already ended, the commit check alone decides whether the token is stale.
      */
     Mono<Void> commit() {
-        controller.markDemarcated();
         return unlessClosed(Mono.defer(() -> {
+            controller.markDemarcated();
             boolean waitsUnderLease = (!queue.isIdle() || !controller.barrier().isIdle()) && !leases.hasEnded();
             return enqueue(waitsUnderLease ? controller::commitUnlessLeaseLost : controller::commit);
         }));
     }
 
     Mono<Void> rollBack() {
-        controller.markDemarcated();
         Mono<Void> rollback = unlessClosed(Mono.defer(() -> {
+            controller.markDemarcated();
             pendingRollbacks.incrementAndGet();
             return enqueue(() -> Mono.defer(controller::rollBack).doOnTerminate(pendingRollbacks::decrementAndGet));
         }));

@@ -97,6 +97,7 @@ final class TransactionController {
     private volatile boolean isDemarcated;
 
     private volatile boolean hasWritten;
+    private volatile boolean needsAddress;
 
     /** Whether the application has declared the open transaction read-only. */
     private volatile boolean isReadOnly;
@@ -113,6 +114,7 @@ final class TransactionController {
         this.current = leases.on(delegate, sessionState);
         this.session = (R2dbcSession) current.session();
         this.isMySql = session.pool().isMySql();
+        this.needsAddress = isMySql;
         this.begun = isMySql && !isAutoCommit() ? Begun.UNKNOWN : Begun.NO;
         this.isForeign = !isMySql && !isAutoCommit();
         sessionState.inherit(begun == Begun.UNKNOWN);
@@ -231,7 +233,9 @@ final class TransactionController {
 
     /** Reads a MySQL session's address once in its life, because {@code KILL} needs it when the session is busy. */
     private Mono<Void> queryAddress() {
-        return isMySql && MySqlSessions.firstAddress(session.identity()).isEmpty()
+        needsAddress =
+                needsAddress && MySqlSessions.firstAddress(session.identity()).isEmpty();
+        return needsAddress
                 ? MySqlSessions.loadSettings(
                                 session.identity(),
                                 sql -> monitored(session.send(Sql.of(sql))).map(Reply::texts))

@@ -5,6 +5,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.spring.LeaderOnly;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -27,6 +28,11 @@ interface LeaderFences {
     /** Advances each guard's fence to the lease's token. */
     default Mono<Void> advance(Lease lease) {
         return Mono.empty();
+    }
+
+    /** Fails a call that completes although the guard has rolled back one of its writes. */
+    default <T> Flux<T> failIfRolledBack(Flux<T> call) {
+        return call;
     }
 
     /** Reads the lock's fences, and emits one that rejects the lease's token. Never fails. */
@@ -63,6 +69,11 @@ interface LeaderFences {
         public Mono<Void> advance(Lease lease) {
             return guards.concatMap(guard -> guard.advance(lease.name(), lease.token()))
                     .then();
+        }
+
+        @Override
+        public <T> Flux<T> failIfRolledBack(Flux<T> call) {
+            return RolledBackWrites.failIfAny(call);
         }
 
         /** A guard need not support the read. Its rejections are then noticed only when a call fails. */

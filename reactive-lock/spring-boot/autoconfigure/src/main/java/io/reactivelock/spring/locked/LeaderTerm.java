@@ -5,6 +5,7 @@ import io.reactivelock.spring.LeaderOnly;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Scheduler;
@@ -96,6 +97,10 @@ final class LeaderTerm {
         /** Completes when every guard has accepted the term's token. A failed advance is tried again. */
         Mono<Void> fenced() {
             return fenced;
+        }
+
+        <T> Flux<T> failIfRolledBack(Flux<T> work) {
+            return fences.failIfRolledBack(work);
         }
 
         void failed(Throwable failure) {

@@ -52,6 +52,7 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /** Under a fenced lock, each write of an application is checked against all its leases. (E23) */
@@ -196,6 +197,22 @@ abstract class ByDefaultContract {
     void leaderIsChecked() {
         assertStale(bank.onLeader(() -> overtake(PlainShop.ELECTION).then(book()))
                 .repeatWhenEmpty(followers -> followers.delayElements(Duration.ofMillis(10))));
+    }
+
+    @Test
+    void leaderFailsIfItsWriteJoinsAnAbandonedTransaction() { // E5
+        try (var context = PlainShop.start(newDatabase(), "spring.r2dbc.pool.max-size=1")) {
+            DatabaseClient database = context.getBean(DatabaseClient.class);
+            database.sql("CREATE TABLE note (id int)").then().block(PATIENCE);
+            Mono<Void> abandon = database.sql("START TRANSACTION").then().contextWrite(leases -> Context.empty());
+            Mono<Void> write = database.sql("INSERT INTO note VALUES (1)").then();
+
+            Mono<Boolean> call = context.getBean(Bank.class)
+                    .onLeader(() -> abandon.then(write))
+                    .repeatWhenEmpty(followers -> followers.delayElements(Duration.ofMillis(10)));
+
+            assertThatThrownBy(() -> call.block(PATIENCE)).hasMessageContaining("a write was rolled back");
+        }
     }
 
     @Test

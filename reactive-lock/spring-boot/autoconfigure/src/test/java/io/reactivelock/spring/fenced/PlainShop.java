@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
 class PlainShop {
     static final String ELECTION = "plain-shop";
 
-    static ConfigurableApplicationContext start(String url) {
+    static ConfigurableApplicationContext start(String url, String... properties) {
         return new SpringApplicationBuilder(PlainShop.class)
                 .web(WebApplicationType.NONE)
                 .properties(
@@ -41,6 +41,7 @@ class PlainShop {
                         "spring.r2dbc.pool.max-acquire-time=2m",
                         "reactive-lock.initialize-schema=always",
                         "reactive-lock.defaults.lease-time=10m")
+                .properties(properties)
                 .run();
     }
 
