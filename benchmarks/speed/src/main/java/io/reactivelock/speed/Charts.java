@@ -1,7 +1,7 @@
 package io.reactivelock.speed;
 
-import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.harness.QuestionResult.Figure;
+import io.reactivelock.speed.harness.ScenarioResult;
+import io.reactivelock.speed.harness.ScenarioResult.Figure;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -14,18 +14,18 @@ import org.knowm.xchart.CategoryChartBuilder;
 import org.knowm.xchart.ChartEncoder;
 import org.knowm.xchart.style.Styler.LegendPosition;
 
-/** Bar charts: one for each question and unit. */
+/** Bar charts: one for each scenario and unit. */
 final class Charts {
     private Charts() {}
 
-    static void write(List<QuestionResult> answers, Path directory) throws IOException {
-        for (QuestionResult answer : answers) {
-            Map<String, List<Figure>> byUnit = answer.figures().stream()
+    static void write(List<ScenarioResult> results, Path directory) throws IOException {
+        for (ScenarioResult result : results) {
+            Map<String, List<Figure>> byUnit = result.figures().stream()
                     .collect(Collectors.groupingBy(Figure::unit, LinkedHashMap::new, Collectors.toList()));
             for (Map.Entry<String, List<Figure>> unit : byUnit.entrySet()) {
-                String file = answer.question().name() + "-" + unit.getKey().replaceAll("[^A-Za-z0-9]+", "-") + ".svg";
+                String file = result.scenario().name() + "-" + unit.getKey().replaceAll("[^A-Za-z0-9]+", "-") + ".svg";
                 ChartEncoder.saveChart(
-                        chart(answer.question().title(), unit.getKey(), unit.getValue()),
+                        chart(result.scenario().title(), unit.getKey(), unit.getValue()),
                         directory.resolve(file).toString(),
                         "svg");
             }

@@ -1,9 +1,9 @@
 package io.reactivelock.speed;
 
 import io.reactivelock.speed.harness.BenchmarkException;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.harness.QuestionResult.Figure;
+import io.reactivelock.speed.harness.Metric;
+import io.reactivelock.speed.harness.ScenarioResult;
+import io.reactivelock.speed.harness.ScenarioResult.Figure;
 import io.reactivelock.speed.harness.SpeedPlan;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,11 +25,11 @@ import tools.jackson.databind.json.JsonMapper;
  * @param plan the size of the run
  * @param machine the state of the machine before the run
  * @param server description of the Redis server
- * @param answers one result for each question that was answered
- * @param failures one sentence for each question that failed
+ * @param results one result for each scenario that succeeded
+ * @param failures one sentence for each scenario that failed
  */
 record SpeedReport(
-        SpeedPlan plan, Machine machine, String server, List<QuestionResult> answers, List<String> failures) {
+        SpeedPlan plan, Machine machine, String server, List<ScenarioResult> results, List<String> failures) {
     private static final JsonMapper JSON = JsonMapper.builder().build();
 
     /** System property with the commit under measurement; benchmarks/speed/run sets it. */
@@ -46,7 +46,7 @@ record SpeedReport(
     void write(Path directory) {
         writeFigures(directory);
         try {
-            Charts.write(answers, directory);
+            Charts.write(results, directory);
         } catch (IOException e) {
             throw new BenchmarkException("Cannot write the charts to " + directory + ": " + e, e);
         }
@@ -64,22 +64,22 @@ record SpeedReport(
     }
 
     private Summary summary() {
-        List<Section> sections = answers.stream().map(SpeedReport::summary).toList();
+        List<Section> sections = results.stream().map(SpeedReport::summary).toList();
         return new Summary(plan.title(), System.getProperty(COMMIT, "unknown"), machine.toString(), server, sections);
     }
 
-    private static Section summary(QuestionResult answer) {
+    private static Section summary(ScenarioResult result) {
         Map<String, Value> values = new TreeMap<>();
-        answer.values()
-                .forEach((key, value) ->
-                        values.put(key.json(), new Value(rounded(value), key.goal(), key.isReached(value))));
-        return new Section(answer.question().name(), values, answer.figures(), answer.notes());
+        result.values()
+                .forEach((metric, value) ->
+                        values.put(metric.json(), new Value(rounded(value), metric.goal(), metric.isReached(value))));
+        return new Section(result.scenario().name(), values, result.figures(), result.notes());
     }
 
-    /** Returns one JSON object with the values of all measured keys, in the order of {@link Key}. */
+    /** Returns one JSON object with the values of all measured metrics, in the order of {@link Metric}. */
     String json() {
         Map<String, Double> object = new LinkedHashMap<>();
-        values().forEach((key, value) -> object.put(key.json(), rounded(value)));
+        values().forEach((metric, value) -> object.put(metric.json(), rounded(value)));
         return JSON.writeValueAsString(object);
     }
 
@@ -88,14 +88,14 @@ record SpeedReport(
                         Stream.of(head()),
                         failures.stream().map(failure -> "**Not measured.** " + failure + "\n"),
                         Stream.of(goals(true), goals(false)),
-                        answers.stream().map(SpeedReport::section))
+                        results.stream().map(SpeedReport::section))
                 .flatMap(part -> part)
                 .collect(Collectors.joining("\n"));
     }
 
-    private Map<Key, Double> values() {
-        Map<Key, Double> values = new EnumMap<>(Key.class);
-        answers.forEach(answer -> values.putAll(answer.values()));
+    private Map<Metric, Double> values() {
+        Map<Metric, Double> values = new EnumMap<>(Metric.class);
+        results.forEach(result -> values.putAll(result.values()));
         return values;
     }
 
@@ -106,10 +106,10 @@ record SpeedReport(
                 + " in Redis unless another store is named.\n";
     }
 
-    /** Returns the goal table of the steady or the load-dependent keys, or an empty string if none was measured. */
+    /** Returns the goal table of the steady or the load-dependent metrics, or an empty string if none was measured. */
     private String goals(boolean steady) {
-        Map<Key, Double> values = values();
-        values.keySet().removeIf(key -> key.isSteady() != steady);
+        Map<Metric, Double> values = values();
+        values.keySet().removeIf(metric -> metric.isSteady() != steady);
         if (values.isEmpty()) {
             return "";
         }
@@ -119,31 +119,31 @@ record SpeedReport(
                         : "### Throughput and latency\n\nOther load on the machine affects these values. Treat"
                                 + " small differences as noise.\n\n");
         table.append("| Measurement | Goal | Result | Goal met |\n|---|---|---|---|\n");
-        values.forEach((key, value) -> table.append("| ")
-                .append(key.title())
+        values.forEach((metric, value) -> table.append("| ")
+                .append(metric.title())
                 .append(" (`")
-                .append(key.json())
+                .append(metric.json())
                 .append("`) | ")
-                .append(key.goal())
+                .append(metric.goal())
                 .append(" | ")
                 .append(number(value))
                 .append(" | ")
-                .append(key.hasGoal() ? met(key, value) : "")
+                .append(metric.hasGoal() ? met(metric, value) : "")
                 .append(" |\n"));
         return table.toString();
     }
 
-    private static String met(Key key, double value) {
-        return key.isReached(value) ? "yes" : "**no**";
+    private static String met(Metric metric, double value) {
+        return metric.isReached(value) ? "yes" : "**no**";
     }
 
-    private static String section(QuestionResult answer) {
+    private static String section(ScenarioResult result) {
         List<String> columns =
-                answer.figures().stream().map(Figure::column).distinct().toList();
-        StringBuilder section = new StringBuilder("### " + answer.question().title() + "\n\n| Measurement | Unit |");
+                result.figures().stream().map(Figure::column).distinct().toList();
+        StringBuilder section = new StringBuilder("### " + result.scenario().title() + "\n\n| Measurement | Unit |");
         columns.forEach(column -> section.append(' ').append(column).append(" |"));
         section.append("\n|---|---|").append("---|".repeat(columns.size())).append('\n');
-        Map<String, List<Figure>> rows = answer.figures().stream()
+        Map<String, List<Figure>> rows = result.figures().stream()
                 .collect(Collectors.groupingBy(
                         figure -> figure.metric() + " | " + figure.unit(), LinkedHashMap::new, Collectors.toList()));
         rows.forEach((row, figures) -> {
@@ -152,8 +152,8 @@ record SpeedReport(
                     column -> section.append(' ').append(cell(figures, column)).append(" |"));
             section.append('\n');
         });
-        if (!answer.notes().isEmpty()) {
-            section.append('\n').append(String.join(" ", answer.notes())).append('\n');
+        if (!result.notes().isEmpty()) {
+            section.append('\n').append(String.join(" ", result.notes())).append('\n');
         }
         return section.toString();
     }

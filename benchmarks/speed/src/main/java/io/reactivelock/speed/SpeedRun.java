@@ -1,31 +1,31 @@
 package io.reactivelock.speed;
 
-import io.reactivelock.speed.adapter.AdapterQuestion;
-import io.reactivelock.speed.cancel.CancelQuestion;
-import io.reactivelock.speed.consensus.EtcdQuestion;
-import io.reactivelock.speed.consensus.ZooKeeperQuestion;
-import io.reactivelock.speed.database.DatabaseQuestion;
-import io.reactivelock.speed.fenced.FencedQuestion;
-import io.reactivelock.speed.freecycle.FreeCycleQuestion;
-import io.reactivelock.speed.handoff.HandOffQuestion;
+import io.reactivelock.speed.adapter.AdapterScenario;
+import io.reactivelock.speed.cancel.CancelScenario;
+import io.reactivelock.speed.consensus.EtcdScenario;
+import io.reactivelock.speed.consensus.ZooKeeperScenario;
+import io.reactivelock.speed.database.DatabaseScenario;
+import io.reactivelock.speed.fenced.FencedScenario;
+import io.reactivelock.speed.freecycle.FreeCycleScenario;
+import io.reactivelock.speed.handoff.HandOffScenario;
 import io.reactivelock.speed.handoff.HandOffStore;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.speed.harness.SalePlan;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.SpeedPlan;
-import io.reactivelock.speed.hotkey.HotKeyQuestion;
-import io.reactivelock.speed.mysql.MySqlQuestion;
-import io.reactivelock.speed.permits.PermitsQuestion;
-import io.reactivelock.speed.renewal.RenewalQuestion;
-import io.reactivelock.speed.sale.RivalsQuestion;
-import io.reactivelock.speed.sale.SaleCountsQuestion;
-import io.reactivelock.speed.sale.SaleQuestion;
-import io.reactivelock.speed.spring.SpringQuestion;
-import io.reactivelock.speed.waiting.ClusterQuestion;
-import io.reactivelock.speed.waiting.WaitingQuestion;
+import io.reactivelock.speed.hotkey.HotKeyScenario;
+import io.reactivelock.speed.mysql.MySqlScenario;
+import io.reactivelock.speed.permits.PermitsScenario;
+import io.reactivelock.speed.renewal.RenewalScenario;
+import io.reactivelock.speed.sale.RivalsScenario;
+import io.reactivelock.speed.sale.SaleCountsScenario;
+import io.reactivelock.speed.sale.SaleScenario;
+import io.reactivelock.speed.spring.SpringScenario;
+import io.reactivelock.speed.waiting.ClusterScenario;
+import io.reactivelock.speed.waiting.WaitingScenario;
 import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -66,38 +66,38 @@ final class SpeedRun implements Callable<Integer> {
     /** System property with the directory of the module; benchmarks/speed/run sets it. */
     private static final String HOME = "reactivelock.benchmarks.home";
 
-    /** Renewal measures the heap, so it precedes all questions whose clients and proxies leave garbage in this JVM. */
-    static final List<Question> QUESTIONS = List.of(
-            new RenewalQuestion(),
-            SaleQuestion.direct(),
-            SaleQuestion.delayed(),
-            SaleCountsQuestion.postgres(),
-            SaleQuestion.mySql(),
-            SaleCountsQuestion.mySql(),
-            SaleQuestion.mariaDb(),
-            SaleCountsQuestion.mariaDb(),
-            RivalsQuestion.postgres(),
-            RivalsQuestion.mariaDb(),
-            new FreeCycleQuestion(),
-            new HotKeyQuestion(),
-            new HandOffQuestion(HandOffStore.REDIS),
-            new HandOffQuestion(HandOffStore.POSTGRESQL),
-            new HandOffQuestion(HandOffStore.MYSQL),
-            new HandOffQuestion(HandOffStore.MARIADB),
-            new HandOffQuestion(HandOffStore.ETCD),
-            new HandOffQuestion(HandOffStore.ZOOKEEPER),
-            new WaitingQuestion(),
-            new ClusterQuestion(),
-            new CancelQuestion(),
-            new PermitsQuestion(),
-            new FencedQuestion(),
-            new AdapterQuestion(),
-            new EtcdQuestion(),
-            new ZooKeeperQuestion(),
-            new SpringQuestion(),
-            new DatabaseQuestion(),
-            MySqlQuestion.mySql(),
-            MySqlQuestion.mariaDb());
+    /** Renewal measures the heap, so it precedes all scenarios whose clients and proxies leave garbage in this JVM. */
+    static final List<Scenario> SCENARIOS = List.of(
+            new RenewalScenario(),
+            SaleScenario.direct(),
+            SaleScenario.delayed(),
+            SaleCountsScenario.postgres(),
+            SaleScenario.mySql(),
+            SaleCountsScenario.mySql(),
+            SaleScenario.mariaDb(),
+            SaleCountsScenario.mariaDb(),
+            RivalsScenario.postgres(),
+            RivalsScenario.mariaDb(),
+            new FreeCycleScenario(),
+            new HotKeyScenario(),
+            new HandOffScenario(HandOffStore.REDIS),
+            new HandOffScenario(HandOffStore.POSTGRESQL),
+            new HandOffScenario(HandOffStore.MYSQL),
+            new HandOffScenario(HandOffStore.MARIADB),
+            new HandOffScenario(HandOffStore.ETCD),
+            new HandOffScenario(HandOffStore.ZOOKEEPER),
+            new WaitingScenario(),
+            new ClusterScenario(),
+            new CancelScenario(),
+            new PermitsScenario(),
+            new FencedScenario(),
+            new AdapterScenario(),
+            new EtcdScenario(),
+            new ZooKeeperScenario(),
+            new SpringScenario(),
+            new DatabaseScenario(),
+            MySqlScenario.mySql(),
+            MySqlScenario.mariaDb());
 
     private final PrintStream out;
     private final PrintStream err;
@@ -158,12 +158,12 @@ final class SpeedRun implements Callable<Integer> {
         this.err = err;
     }
 
-    /** The question names that picocli lists in the help. */
+    /** The scenario names that picocli lists in the help. */
     static final class Names extends ArrayList<String> {
         private static final long serialVersionUID = 1;
 
         Names() {
-            super(QUESTIONS.stream().map(Question::name).toList());
+            super(SCENARIOS.stream().map(Scenario::name).toList());
         }
     }
 
@@ -195,13 +195,13 @@ final class SpeedRun implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        List<Question> questions = SaleQuestion.sharingJvms(questions());
+        List<Scenario> scenarios = SaleScenario.sharingJvms(scenarios());
         SpeedPlan plan = plan();
         prepare(results);
         Machine machine = Machine.now();
         try (RedisServer redis = RedisServer.start()) {
             Bench bench = new Bench(plan, redis.uri(), results, this::progress);
-            SpeedReport report = ask(questions, bench, machine, redis.description());
+            SpeedReport report = ask(scenarios, bench, machine, redis.description());
             out.println(report.markdown());
             report.write(results);
             err.println("benchmarks: the raw results, report and charts are in " + results);
@@ -228,17 +228,17 @@ final class SpeedRun implements Callable<Integer> {
         err.printf("benchmarks: %2d:%02d %s%n", elapsed.toMinutes(), elapsed.toSecondsPart(), step);
     }
 
-    /** Asks each question on an empty Redis. Saves the figures after each, so that an aborted run keeps them. */
-    static SpeedReport ask(List<Question> questions, Bench bench, Machine machine, String server) {
-        List<QuestionResult> answers = new ArrayList<>();
+    /** Runs each scenario on an empty Redis. Saves the figures after each, so that an aborted run keeps them. */
+    static SpeedReport ask(List<Scenario> scenarios, Bench bench, Machine machine, String server) {
+        List<ScenarioResult> answers = new ArrayList<>();
         List<String> failures = new ArrayList<>();
         SpeedReport report = new SpeedReport(bench.plan(), machine, server, answers, failures);
-        for (Question question : questions) {
+        for (Scenario scenario : scenarios) {
             try {
                 flush(bench.redis());
-                answers.add(question.answer(bench));
+                answers.add(scenario.run(bench));
             } catch (RuntimeException e) {
-                String failure = "The benchmark '" + question.name() + "' failed: "
+                String failure = "The benchmark '" + scenario.name() + "' failed: "
                         + (e instanceof BenchmarkException ? e.getMessage() : e);
                 failures.add(failure);
                 bench.progress().accept(failure);
@@ -254,15 +254,15 @@ final class SpeedRun implements Callable<Integer> {
         }
     }
 
-    private List<Question> questions() {
+    private List<Scenario> scenarios() {
         for (String name : only) {
-            if (QUESTIONS.stream().noneMatch(question -> question.name().equals(name))) {
+            if (SCENARIOS.stream().noneMatch(scenario -> scenario.name().equals(name))) {
                 throw new BenchmarkException("Unknown benchmark '" + name + "'; choose one of "
-                        + QUESTIONS.stream().map(Question::name).collect(Collectors.joining(", ")) + ".");
+                        + SCENARIOS.stream().map(Scenario::name).collect(Collectors.joining(", ")) + ".");
             }
         }
-        return QUESTIONS.stream()
-                .filter(question -> only.isEmpty() ? !quick || question.isQuick() : only.contains(question.name()))
+        return SCENARIOS.stream()
+                .filter(scenario -> only.isEmpty() ? !quick || scenario.isQuick() : only.contains(scenario.name()))
                 .toList();
     }
 

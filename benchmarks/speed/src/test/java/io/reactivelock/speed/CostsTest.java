@@ -2,7 +2,7 @@ package io.reactivelock.speed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.speed.harness.Key;
+import io.reactivelock.speed.harness.Metric;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -97,9 +97,9 @@ class CostsTest {
         assertThat(JsonMapper.shared().readTree(Path.of("costs.json")).propertyNames())
                 .filteredOn(name -> !name.startsWith("instructions-"))
                 .isNotEmpty()
-                .isSubsetOf(Arrays.stream(Key.values())
-                        .filter(Key::isSteady)
-                        .map(Key::json)
+                .isSubsetOf(Arrays.stream(Metric.values())
+                        .filter(Metric::isSteady)
+                        .map(Metric::json)
                         .toList());
     }
 

@@ -2,12 +2,12 @@ package io.reactivelock.speed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.SpeedPlan;
-import io.reactivelock.speed.sale.RivalsQuestion;
+import io.reactivelock.speed.sale.RivalsScenario;
 import io.reactivelock.speed.sale.SaleForm;
-import io.reactivelock.speed.sale.SaleQuestion;
+import io.reactivelock.speed.sale.SaleScenario;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -30,8 +30,8 @@ class PublishTest {
     void replacesTheFiguresAndKeepsTheText() throws IOException {
         Path readme = Files.copy(README, folder.resolve("README.md"));
         Path run = Files.createDirectory(folder.resolve("run"));
-        List<QuestionResult> answers =
-                SpeedRun.QUESTIONS.stream().map(SpeedReportTest::answered).toList();
+        List<ScenarioResult> answers =
+                SpeedRun.SCENARIOS.stream().map(SpeedReportTest::answered).toList();
         new SpeedReport(SpeedPlan.FULL, new Machine("", 2, 0), "Redis 8.8", answers, List.of()).writeFigures(run);
 
         ScriptRun publish = ScriptRun.of("publish", run, "--partial", "--readme", readme);
@@ -84,8 +84,8 @@ class PublishTest {
         Path run = Files.createDirectory(folder.resolve("run"));
         Files.writeString(run.resolve("Sale-PostgreSQL.json"), "later");
         Files.writeString(run.resolve("Rivals-MariaDB.json"), "later");
-        List<QuestionResult> answers =
-                List.of(sale(), rates(RivalsQuestion.postgres(), 1.5), rates(RivalsQuestion.mariaDb(), 1.6));
+        List<ScenarioResult> answers =
+                List.of(sale(), rates(RivalsScenario.postgres(), 1.5), rates(RivalsScenario.mariaDb(), 1.6));
         new SpeedReport(SpeedPlan.FULL, new Machine("", 2, 0), "Redis 8.8", answers, List.of()).writeFigures(run);
 
         ScriptRun publish = ScriptRun.of("publish", run, "--only", "rivals", "--readme", readme, "--front-page", front);
@@ -131,13 +131,13 @@ class PublishTest {
         assertThat(readme).content(StandardCharsets.UTF_8).contains("`lockAndWrite` | 100 | 201 | 1,300 |");
     }
 
-    private static QuestionResult sale() {
-        return rates(SaleQuestion.direct(), 1.5);
+    private static ScenarioResult sale() {
+        return rates(SaleScenario.direct(), 1.5);
     }
 
-    private static QuestionResult rates(Question question, double ratio) {
-        QuestionResult.Builder answer = new QuestionResult.Builder(question);
-        question.keys().forEach(key -> answer.value(key, ratio));
+    private static ScenarioResult rates(Scenario scenario, double ratio) {
+        ScenarioResult.Builder answer = new ScenarioResult.Builder(scenario);
+        scenario.metrics().forEach(metric -> answer.value(metric, ratio));
         for (String load : List.of("1 in flight", "16 items", "16 on one item", "new names")) {
             List<Double> besideRival = List.of(0.8, load.equals("new names") ? 0.85 : 0.9, ratio);
             for (SaleForm form : SaleForm.values()) {

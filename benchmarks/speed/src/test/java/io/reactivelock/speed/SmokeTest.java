@@ -7,30 +7,30 @@ import io.reactivelock.ChangesJvm;
 import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.speed.adapter.Adapter;
 import io.reactivelock.speed.adapter.AdapterCycle;
-import io.reactivelock.speed.cancel.CancelQuestion;
+import io.reactivelock.speed.cancel.CancelScenario;
 import io.reactivelock.speed.fenced.Accounts;
-import io.reactivelock.speed.fenced.FencedQuestion;
+import io.reactivelock.speed.fenced.FencedScenario;
 import io.reactivelock.speed.fenced.FencedWrite;
 import io.reactivelock.speed.fenced.WriteForm;
 import io.reactivelock.speed.freecycle.FreeCycle;
-import io.reactivelock.speed.handoff.HandOffQuestion;
+import io.reactivelock.speed.handoff.HandOffScenario;
 import io.reactivelock.speed.handoff.HandOffStore;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.harness.QuestionResult.Figure;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.SalePlan;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
+import io.reactivelock.speed.harness.ScenarioResult.Figure;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.ServerBenchmark;
 import io.reactivelock.speed.harness.SpeedPlan;
 import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.hotkey.ManyClients;
-import io.reactivelock.speed.mysql.MySqlQuestion;
-import io.reactivelock.speed.renewal.RenewalQuestion;
+import io.reactivelock.speed.mysql.MySqlScenario;
+import io.reactivelock.speed.renewal.RenewalScenario;
 import io.reactivelock.speed.spring.LockForm;
 import io.reactivelock.speed.spring.LockFormCycle;
 import io.reactivelock.speed.subject.Subject;
@@ -135,7 +135,7 @@ class SmokeTest {
         assertMeasuresItsKeys("rivals-mariadb");
     }
 
-    /** The waiters have their own test, because their question always takes minutes. */
+    /** The waiters have their own test, because their scenario always takes minutes. */
     @ParameterizedTest
     @ValueSource(
             strings = {
@@ -164,12 +164,12 @@ class SmokeTest {
     }
 
     private void assertMeasuresItsKeys(String name) {
-        Question question = SpeedRun.QUESTIONS.stream()
+        Scenario scenario = SpeedRun.SCENARIOS.stream()
                 .filter(one -> one.name().equals(name))
                 .findFirst()
                 .orElseThrow();
 
-        assertThat(ask(question).values()).containsOnlyKeys(question.keys());
+        assertThat(ask(scenario).values()).containsOnlyKeys(scenario.metrics());
     }
 
     @ParameterizedTest
@@ -181,7 +181,7 @@ class SmokeTest {
     void measuresTheKeysAndStatementsOfMySqlAndMariaDb(MySqlFlavour flavour) {
         flavour.missingExecutable().ifPresent(Assumptions::abort);
 
-        QuestionResult answer = ask(flavour == MySqlFlavour.MYSQL ? MySqlQuestion.mySql() : MySqlQuestion.mariaDb());
+        ScenarioResult answer = ask(flavour == MySqlFlavour.MYSQL ? MySqlScenario.mySql() : MySqlScenario.mariaDb());
 
         assertThat(answer.values()).hasSize(16);
         assertThat(answer.figures())
@@ -198,9 +198,9 @@ class SmokeTest {
             matches = "true",
             disabledReason = "a long form: add -Dreactivelock.long=true")
     void sendsDelayedWritesThroughTheProxy() {
-        QuestionResult answer = ask(new FencedQuestion());
+        ScenarioResult answer = ask(new FencedScenario());
 
-        assertThat(answer.values().get(Key.FENCED_DELAYED_ROUND_TRIP)).isGreaterThan(1);
+        assertThat(answer.values().get(Metric.FENCED_DELAYED_ROUND_TRIP)).isGreaterThan(1);
         assertThat(answer.figures())
                 .filteredOn(figure -> figure.metric().equals("1 connection, delay"))
                 .hasSize(2)
@@ -258,9 +258,7 @@ class SmokeTest {
 
     @Test
     void timesHandOffs() {
-        assertThat(new HandOffQuestion(HandOffStore.REDIS)
-                        .answer(bench(tiny(2)))
-                        .figures())
+        assertThat(new HandOffScenario(HandOffStore.REDIS).run(bench(tiny(2))).figures())
                 .contains(new Figure("starts of the JVM", "starts", "Reactive Lock", 2))
                 .allSatisfy(figure -> assertThat(figure.value()).isPositive())
                 .extracting(Figure::metric)
@@ -271,26 +269,26 @@ class SmokeTest {
 
     @Test
     void countsRenewals() {
-        QuestionResult answer = ask(new RenewalQuestion());
+        ScenarioResult answer = ask(new RenewalScenario());
 
         // The bounds are wide, because lateness and batch sizes depend on the machine.
-        assertThat(answer.values().get(Key.RENEW_CALLS_PER_100_LEASES)).isBetween(0.1, 100.0);
-        assertThat(answer.values().get(Key.RENEW_LATE)).isBetween(0.0, (double) LEASES);
-        assertThat(answer.values().get(Key.HEAP_BYTES_PER_LEASE)).isPositive();
+        assertThat(answer.values().get(Metric.RENEW_CALLS_PER_100_LEASES)).isBetween(0.1, 100.0);
+        assertThat(answer.values().get(Metric.RENEW_LATE)).isBetween(0.0, (double) LEASES);
+        assertThat(answer.values().get(Metric.HEAP_BYTES_PER_LEASE)).isPositive();
     }
 
     @Test
     void findsNoLeakAfterCancelledAcquires() {
         KnownTokens.noteGrants(); // as after a benchmark with a fenced pool
-        QuestionResult answer = ask(new CancelQuestion());
+        ScenarioResult answer = ask(new CancelScenario());
 
-        assertThat(answer.values().get(Key.CANCEL_LEAKS))
+        assertThat(answer.values().get(Metric.CANCEL_LEAKS))
                 .as(() -> answer.figures() + " " + answer.notes())
                 .isZero();
     }
 
-    private QuestionResult ask(Question question) {
-        return question.answer(bench(tiny(1)));
+    private ScenarioResult ask(Scenario scenario) {
+        return scenario.run(bench(tiny(1)));
     }
 
     /**

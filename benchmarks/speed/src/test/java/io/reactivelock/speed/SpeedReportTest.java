@@ -2,9 +2,9 @@ package io.reactivelock.speed;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.SpeedPlan;
 import java.nio.file.Path;
 import java.util.List;
@@ -18,7 +18,7 @@ class SpeedReportTest {
             SpeedPlan.QUICK,
             new Machine("", 2, 0.1),
             "Redis 0",
-            SpeedRun.QUESTIONS.stream().map(SpeedReportTest::answered).toList(),
+            SpeedRun.SCENARIOS.stream().map(SpeedReportTest::answered).toList(),
             List.of());
 
     @Test
@@ -27,7 +27,7 @@ class SpeedReportTest {
         JsonNode json = JsonMapper.shared().readTree(report.json());
         assertThat(json.propertyNames())
                 .containsExactlyElementsOf(
-                        List.of(Key.values()).stream().map(Key::json).toList());
+                        List.of(Metric.values()).stream().map(Metric::json).toList());
         assertThat(json.get("renew_late").asDouble()).isEqualTo(1.235);
     }
 
@@ -59,14 +59,14 @@ class SpeedReportTest {
         assertThat(directory.resolve("free-cycle-bytes.svg")).isNotEmptyFile();
     }
 
-    static QuestionResult answered(Question question) {
-        QuestionResult.Builder answer = new QuestionResult.Builder(question)
+    static ScenarioResult answered(Scenario scenario) {
+        ScenarioResult.Builder answer = new ScenarioResult.Builder(scenario)
                 .figure("slow", "cycles/s", "ours", 1_234.6)
                 .figure("slow", "cycles/s", "theirs", 2.5)
                 .figure("fast", "cycles/s", "theirs", 7)
                 .figure("memory", "bytes", "ours", 1)
                 .note("A subject was left out.");
-        question.keys().forEach(key -> answer.value(key, 1.2346));
+        scenario.metrics().forEach(metric -> answer.value(metric, 1.2346));
         return answer.build();
     }
 }

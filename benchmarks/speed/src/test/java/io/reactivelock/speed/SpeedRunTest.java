@@ -3,9 +3,9 @@ package io.reactivelock.speed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.SpeedPlan;
 import io.reactivelock.testservers.RedisServer;
 import java.io.ByteArrayOutputStream;
@@ -65,24 +65,24 @@ class SpeedRunTest {
     }
 
     @Test
-    void assignsEachKeyToOneQuestion() {
-        List<Key> keys = SpeedRun.QUESTIONS.stream()
-                .flatMap(question -> question.keys().stream())
+    void assignsEachMetricToOneScenario() {
+        List<Metric> metrics = SpeedRun.SCENARIOS.stream()
+                .flatMap(scenario -> scenario.metrics().stream())
                 .toList();
 
-        assertThat(keys).containsExactlyInAnyOrder(Key.values());
+        assertThat(metrics).containsExactlyInAnyOrder(Metric.values());
     }
 
     @Test
     void keepsOtherResultsWhenABenchmarkFails(@TempDir Path directory) {
-        List<Question> questions = List.of(
-                new Scripted("first", Set.of(Key.CANCEL_LEAKS), false),
-                new Scripted("second", Set.of(Key.PERMITS_BYTES), true),
-                new Scripted("third", Set.of(Key.RENEW_LATE), false));
+        List<Scenario> scenarios = List.of(
+                new Scripted("first", Set.of(Metric.CANCEL_LEAKS), false),
+                new Scripted("second", Set.of(Metric.PERMITS_BYTES), true),
+                new Scripted("third", Set.of(Metric.RENEW_LATE), false));
 
         try (RedisServer redis = RedisServer.start()) {
             Bench bench = new Bench(SpeedPlan.QUICK, redis.uri(), directory, step -> {});
-            SpeedReport report = SpeedRun.ask(questions, bench, new Machine("", 2, 0), "Redis 0");
+            SpeedReport report = SpeedRun.ask(scenarios, bench, new Machine("", 2, 0), "Redis 0");
 
             assertThat(report.failures())
                     .containsExactly("The benchmark 'second' failed: java.lang.IllegalStateException: broken");
@@ -91,14 +91,14 @@ class SpeedRunTest {
         assertThat(directory.resolve("results.md")).content().contains("**Not measured.** The benchmark 'second'");
     }
 
-    private record Scripted(String name, Set<Key> keys, boolean fails) implements Question {
+    private record Scripted(String name, Set<Metric> metrics, boolean fails) implements Scenario {
         @Override
         public String title() {
             return name;
         }
 
         @Override
-        public QuestionResult answer(Bench bench) {
+        public ScenarioResult run(Bench bench) {
             if (fails) {
                 throw new IllegalStateException("broken");
             }

@@ -20,7 +20,7 @@ public class EtcdCycle extends ConsensusCycle {
     String address(TrialServers servers) {
         return servers.address(
                 EtcdServer.PROPERTY,
-                () -> servers.closeLater(EtcdQuestion.startServer(), EtcdServer::close)
+                () -> servers.closeLater(EtcdScenario.startServer(), EtcdServer::close)
                         .uri());
     }
 }

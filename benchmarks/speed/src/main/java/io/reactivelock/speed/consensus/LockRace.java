@@ -2,7 +2,7 @@ package io.reactivelock.speed.consensus;
 
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import java.util.List;
@@ -21,7 +21,7 @@ record LockRace(Scores one, Scores many) {
             Class<? extends ConsensusCycle> benchmark,
             List<S> subjects,
             String server,
-            QuestionResult.Builder answer) {
+            ScenarioResult.Builder answer) {
         Workload lone = new Workload("inFlight1", server, subjects, 3);
         Workload concurrent = new Workload("inFlight64", server, subjects, 3);
         Map<Workload, Scores> scores = Jmh.run(bench, benchmark, "subject", lone, concurrent);

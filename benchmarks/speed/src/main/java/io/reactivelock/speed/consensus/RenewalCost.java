@@ -3,7 +3,7 @@ package io.reactivelock.speed.consensus;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.speed.harness.BenchmarkException;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.testservers.EtcdServer;
@@ -109,7 +109,7 @@ record RenewalCost(int locks, double requests, double processor) {
                 .sum();
     }
 
-    void addFigures(QuestionResult.Builder answer, ConsensusSubject subject) {
+    void addFigures(ScenarioResult.Builder answer, ConsensusSubject subject) {
         String metric = String.format("server load, %,d %s held", locks, locks == 1 ? "lock" : "locks");
         answer.figure(metric, "requests/s", subject.title(), requests)
                 .figure(metric, "% of a processor", subject.title(), processor);

@@ -1,7 +1,7 @@
 package io.reactivelock.speed.handoff;
 
-import io.reactivelock.speed.consensus.EtcdQuestion;
-import io.reactivelock.speed.consensus.ZooKeeperQuestion;
+import io.reactivelock.speed.consensus.EtcdScenario;
+import io.reactivelock.speed.consensus.ZooKeeperScenario;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.mysql.MySqlLock;
 import io.reactivelock.testservers.EtcdServer;
@@ -53,13 +53,13 @@ record HandOffServer(String address, String note, Runnable stop) implements Auto
     }
 
     private static HandOffServer etcd() {
-        EtcdServer server = EtcdQuestion.startServer();
-        return new HandOffServer(server.uri(), EtcdQuestion.note(server), server::close);
+        EtcdServer server = EtcdScenario.startServer();
+        return new HandOffServer(server.uri(), EtcdScenario.note(server), server::close);
     }
 
     private static HandOffServer zooKeeper() {
         ZooKeeperMember server = ZooKeeperMember.start(1, i -> Map.of()).get(0);
-        return new HandOffServer("127.0.0.1:" + server.port(), ZooKeeperQuestion.serverNote(), server::close);
+        return new HandOffServer("127.0.0.1:" + server.port(), ZooKeeperScenario.serverNote(), server::close);
     }
 
     @Override

@@ -3,7 +3,7 @@ package io.reactivelock.speed.handoff;
 import io.reactivelock.speed.consensus.EtcdSubject;
 import io.reactivelock.speed.consensus.ZooKeeperSubject;
 import io.reactivelock.speed.database.DatabaseLock;
-import io.reactivelock.speed.harness.Key;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.SpeedPlan;
 import io.reactivelock.speed.mysql.MySqlLock;
 import io.reactivelock.speed.subject.Subject;
@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 
 /** The stores that have a queue, and therefore hand a lock to the next waiter. */
 public enum HandOffStore {
-    /** The Redis that all questions share. */
+    /** The Redis that all scenarios share. */
     REDIS("Redis", 1),
     /** PostgreSQL over R2DBC and over JDBC. */
     POSTGRESQL("PostgreSQL", 50),
@@ -36,8 +36,8 @@ public enum HandOffStore {
     private final int divisor;
 
     /** A key, which is the latency of one contender relative to that of another. */
-    record Comparison(Key key, String ours, String rival, Percentile percentile) {
-        Comparison(Key key, String ours, String rival) {
+    record Comparison(Metric key, String ours, String rival, Percentile percentile) {
+        Comparison(Metric key, String ours, String rival) {
             this(key, ours, rival, Percentile.P50);
         }
     }
@@ -99,13 +99,13 @@ public enum HandOffStore {
         return switch (this) {
             case REDIS ->
                 List.of(
-                        new Comparison(Key.HANDOFF_P50_VS_REDISSON, OURS, Subject.REDISSON.title()),
-                        new Comparison(Key.HANDOFF_P99_VS_REDISSON, OURS, Subject.REDISSON.title(), Percentile.P99));
+                        new Comparison(Metric.HANDOFF_P50_VS_REDISSON, OURS, Subject.REDISSON.title()),
+                        new Comparison(Metric.HANDOFF_P99_VS_REDISSON, OURS, Subject.REDISSON.title(), Percentile.P99));
             case POSTGRESQL ->
                 List.of(
-                        new Comparison(Key.DATABASE_HANDOFF_VS_POLL, OURS, DatabaseLock.SPRING_INTEGRATION.title()),
+                        new Comparison(Metric.DATABASE_HANDOFF_VS_POLL, OURS, DatabaseLock.SPRING_INTEGRATION.title()),
                         new Comparison(
-                                Key.DATABASE_HANDOFF_ON_JDBC_VS_POLL,
+                                Metric.DATABASE_HANDOFF_ON_JDBC_VS_POLL,
                                 ON_JDBC,
                                 DatabaseLock.SPRING_INTEGRATION.title()));
             case MYSQL, MARIADB ->
@@ -115,13 +115,15 @@ public enum HandOffStore {
                         onMySql("VS_EAGER_SHEDLOCK", OURS, MySqlLock.EAGER_SHEDLOCK),
                         onMySql("VS_EAGER_SPRING", OURS, MySqlLock.EAGER_SPRING_INTEGRATION),
                         onMySql("ON_JDBC_VS_SPRING", ON_JDBC, MySqlLock.SPRING_INTEGRATION));
-            case ETCD -> List.of(new Comparison(Key.ETCD_HANDOFF_P50_VS_LOCK_API, OURS, EtcdSubject.LOCK_API.title()));
+            case ETCD ->
+                List.of(new Comparison(Metric.ETCD_HANDOFF_P50_VS_LOCK_API, OURS, EtcdSubject.LOCK_API.title()));
             case ZOOKEEPER ->
-                List.of(new Comparison(Key.ZOOKEEPER_HANDOFF_P50_VS_CURATOR, OURS, ZooKeeperSubject.CURATOR.title()));
+                List.of(new Comparison(
+                        Metric.ZOOKEEPER_HANDOFF_P50_VS_CURATOR, OURS, ZooKeeperSubject.CURATOR.title()));
         };
     }
 
     private Comparison onMySql(String key, String ours, MySqlLock rival) {
-        return new Comparison(Key.valueOf(name() + "_HANDOFF_" + key), ours, rival.title());
+        return new Comparison(Metric.valueOf(name() + "_HANDOFF_" + key), ours, rival.title());
     }
 }

@@ -35,7 +35,7 @@ public class MySqlCycle extends ServerBenchmark {
 
     @Override
     public void open(TrialServers servers) {
-        client = lock.open(MySqlQuestion.database(servers));
+        client = lock.open(MySqlScenario.database(servers));
     }
 
     @Override

@@ -34,7 +34,7 @@ public class MySqlWrite extends ServerBenchmark {
 
     @Override
     public void open(TrialServers servers) {
-        pool = Database.pool(MySqlQuestion.database(servers));
+        pool = Database.pool(MySqlScenario.database(servers));
         writes = form.open(pool);
     }
 

@@ -1,7 +1,7 @@
 package io.reactivelock.speed.sale;
 
-import io.reactivelock.speed.harness.QuestionResult;
 import io.reactivelock.speed.harness.Ratios;
+import io.reactivelock.speed.harness.ScenarioResult;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ record SaleRates(List<SaleRun.Start> starts, Route route) {
                 .toList();
     }
 
-    void report(SaleForm form, Load load, QuestionResult.Builder answer) {
+    void report(SaleForm form, Load load, ScenarioResult.Builder answer) {
         String metric = load.title();
         answer.figure(metric, "sales/s", form.title(), rate(form, load));
         costs(form, load)
@@ -35,7 +35,7 @@ record SaleRates(List<SaleRun.Start> starts, Route route) {
         }
     }
 
-    void reportBesideRival(SaleForm form, SaleForm rival, Load load, QuestionResult.Builder answer) {
+    void reportBesideRival(SaleForm form, SaleForm rival, Load load, ScenarioResult.Builder answer) {
         String metric = load.title() + ", relative to its rival";
         answer.spread(metric, metric, form.title(), ratios(form, rival, load));
     }

@@ -5,9 +5,9 @@ import static io.reactivelock.speed.sale.SaleForm.JPA_REDISSON;
 import static io.reactivelock.speed.sale.SaleForm.JPA_SAME_DATABASE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
-import io.reactivelock.speed.harness.QuestionResult.Figure;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
+import io.reactivelock.speed.harness.ScenarioResult.Figure;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -15,8 +15,8 @@ import org.junit.jupiter.api.Test;
 class SaleRatesTest {
     @Test
     void reportsTheMedianAndTheSpreadOfTheStarts() {
-        Question question = SaleQuestion.mySql();
-        QuestionResult.Builder answer = new QuestionResult.Builder(question);
+        Scenario scenario = SaleScenario.mySql();
+        ScenarioResult.Builder answer = new ScenarioResult.Builder(scenario);
 
         new SaleRates(List.of(start(900), start(500), start(600)), Route.DIRECT).report(JPA, Load.HOT, answer);
 
@@ -31,7 +31,7 @@ class SaleRatesTest {
 
     @Test
     void comparesAFormWithItsRivalInsteadOfItsBaseline() {
-        QuestionResult.Builder answer = new QuestionResult.Builder(SaleQuestion.mySql());
+        ScenarioResult.Builder answer = new ScenarioResult.Builder(SaleScenario.mySql());
 
         new SaleRates(List.of(start(800), start(400), start(500)), Route.DIRECT)
                 .reportBesideRival(JPA, JPA_SAME_DATABASE, Load.HOT, answer);

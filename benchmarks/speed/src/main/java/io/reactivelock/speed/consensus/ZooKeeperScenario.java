@@ -5,9 +5,9 @@ import static io.reactivelock.speed.consensus.ZooKeeperSubject.CURATOR;
 import static io.reactivelock.speed.consensus.ZooKeeperSubject.REACTIVE_LOCK;
 
 import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.testservers.ZooKeeperMember;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +15,7 @@ import java.util.Set;
 import org.apache.zookeeper.Version;
 
 /** Measures {@link ZooKeeperSubject} on one server. */
-public final class ZooKeeperQuestion implements Question {
+public final class ZooKeeperScenario implements Scenario {
     /** Returns the sentences about the server for the report. */
     public static String serverNote() {
         return "The server is ZooKeeper " + Version.getVersion().replaceFirst("-.*", "") + ". It writes its transaction"
@@ -33,9 +33,12 @@ public final class ZooKeeperQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
+    public Set<Metric> metrics() {
         return Set.of(
-                Key.ZOOKEEPER1_VS_BARE, Key.ZOOKEEPER64_VS_BARE, Key.ZOOKEEPER1_VS_CURATOR, Key.ZOOKEEPER64_VS_CURATOR);
+                Metric.ZOOKEEPER1_VS_BARE,
+                Metric.ZOOKEEPER64_VS_BARE,
+                Metric.ZOOKEEPER1_VS_CURATOR,
+                Metric.ZOOKEEPER64_VS_CURATOR);
     }
 
     @Override
@@ -44,19 +47,19 @@ public final class ZooKeeperQuestion implements Question {
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
+    public ScenarioResult run(Bench bench) {
+        ScenarioResult.Builder result = new ScenarioResult.Builder(this);
         try (ZooKeeperMember server = ZooKeeperMember.start(1, i -> Map.of()).get(0)) {
             String address = "127.0.0.1:" + server.port();
             LockRace race =
-                    LockRace.run(bench, ZooKeeperCycle.class, List.of(ZooKeeperSubject.values()), address, answer);
-            answer.value(Key.ZOOKEEPER1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
-                    .value(Key.ZOOKEEPER64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE))
-                    .value(Key.ZOOKEEPER1_VS_CURATOR, race.one().ratio(REACTIVE_LOCK, CURATOR))
-                    .value(Key.ZOOKEEPER64_VS_CURATOR, race.many().ratio(REACTIVE_LOCK, CURATOR));
+                    LockRace.run(bench, ZooKeeperCycle.class, List.of(ZooKeeperSubject.values()), address, result);
+            result.value(Metric.ZOOKEEPER1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
+                    .value(Metric.ZOOKEEPER64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE))
+                    .value(Metric.ZOOKEEPER1_VS_CURATOR, race.one().ratio(REACTIVE_LOCK, CURATOR))
+                    .value(Metric.ZOOKEEPER64_VS_CURATOR, race.many().ratio(REACTIVE_LOCK, CURATOR));
         }
         bench.progress().accept("ZooKeeper-held");
-        RenewalCost.ofEachSize(RenewalCost::inZooKeeper).forEach(cost -> cost.addFigures(answer, REACTIVE_LOCK));
-        return answer.note(serverNote()).build();
+        RenewalCost.ofEachSize(RenewalCost::inZooKeeper).forEach(cost -> cost.addFigures(result, REACTIVE_LOCK));
+        return result.note(serverNote()).build();
     }
 }

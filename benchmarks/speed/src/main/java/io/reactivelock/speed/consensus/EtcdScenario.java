@@ -5,15 +5,15 @@ import static io.reactivelock.speed.consensus.EtcdSubject.REACTIVE_LOCK;
 
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.testservers.EtcdServer;
 import java.util.List;
 import java.util.Set;
 
 /** Measures {@link EtcdSubject} on one server. */
-public final class EtcdQuestion implements Question {
+public final class EtcdScenario implements Scenario {
     /** Starts a server that syncs its writes to disk, as in production. */
     public static EtcdServer startServer() {
         EtcdServer.missingExecutable().ifPresent(reason -> {
@@ -38,8 +38,8 @@ public final class EtcdQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
-        return Set.of(Key.ETCD1_VS_BARE, Key.ETCD64_VS_BARE);
+    public Set<Metric> metrics() {
+        return Set.of(Metric.ETCD1_VS_BARE, Metric.ETCD64_VS_BARE);
     }
 
     @Override
@@ -48,16 +48,16 @@ public final class EtcdQuestion implements Question {
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
+    public ScenarioResult run(Bench bench) {
+        ScenarioResult.Builder result = new ScenarioResult.Builder(this);
         try (EtcdServer server = startServer()) {
-            LockRace race = LockRace.run(bench, EtcdCycle.class, List.of(EtcdSubject.values()), server.uri(), answer);
-            answer.note(note(server))
-                    .value(Key.ETCD1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
-                    .value(Key.ETCD64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE));
+            LockRace race = LockRace.run(bench, EtcdCycle.class, List.of(EtcdSubject.values()), server.uri(), result);
+            result.note(note(server))
+                    .value(Metric.ETCD1_VS_BARE, race.one().ratio(REACTIVE_LOCK, BARE))
+                    .value(Metric.ETCD64_VS_BARE, race.many().ratio(REACTIVE_LOCK, BARE));
         }
         bench.progress().accept("Etcd-held");
-        RenewalCost.ofEachSize(RenewalCost::inEtcd).forEach(cost -> cost.addFigures(answer, REACTIVE_LOCK));
-        return answer.build();
+        RenewalCost.ofEachSize(RenewalCost::inEtcd).forEach(cost -> cost.addFigures(result, REACTIVE_LOCK));
+        return result.build();
     }
 }

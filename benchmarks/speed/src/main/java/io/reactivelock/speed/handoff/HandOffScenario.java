@@ -3,10 +3,10 @@ package io.reactivelock.speed.handoff;
 import io.reactivelock.speed.handoff.HandOffRace.Latencies;
 import io.reactivelock.speed.handoff.HandOffStore.Comparison;
 import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.Ratios;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The question that runs a {@link HandOffRace} in several starts of a JVM. Each figure is the median of the starts.
+ * The scenario that runs a {@link HandOffRace} in several starts of a JVM. Each figure is the median of the starts.
  *
  * @param store the store whose hand-offs are timed
  */
-public record HandOffQuestion(HandOffStore store) implements Question {
+public record HandOffScenario(HandOffStore store) implements Scenario {
     @Override
     public String name() {
         return "hand-off"
@@ -32,7 +32,7 @@ public record HandOffQuestion(HandOffStore store) implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
+    public Set<Metric> metrics() {
         return store.comparisons().stream().map(Comparison::key).collect(Collectors.toSet());
     }
 
@@ -42,7 +42,7 @@ public record HandOffQuestion(HandOffStore store) implements Question {
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         try (HandOffServer server = HandOffServer.start(store, bench.redis())) {
             HandOffRace race = new HandOffRace(store, server.address(), bench.plan());
             List<Latencies> starts = new ArrayList<>();
@@ -52,7 +52,7 @@ public record HandOffQuestion(HandOffStore store) implements Question {
                 starts.add(race.runInNewJvm(bench.results().resolve(step + ".log")));
                 JsonMapper.shared().writeValue(bench.results().resolve("HandOff-" + store.title() + ".json"), starts);
             }
-            QuestionResult.Builder answer = new QuestionResult.Builder(this).note(server.note());
+            ScenarioResult.Builder answer = new ScenarioResult.Builder(this).note(server.note());
             reportLatencies(race, starts, answer);
             store.comparisons().forEach(comparison -> report(comparison, starts, answer));
             return answer.figure("starts of the JVM", "starts", HandOffStore.OURS, starts.size())
@@ -62,7 +62,7 @@ public record HandOffQuestion(HandOffStore store) implements Question {
         }
     }
 
-    private void reportLatencies(HandOffRace race, List<Latencies> starts, QuestionResult.Builder answer) {
+    private void reportLatencies(HandOffRace race, List<Latencies> starts, ScenarioResult.Builder answer) {
         for (Percentile percentile : Percentile.values()) {
             if (percentile.isKnownFrom(race.handOffs())) {
                 for (Contender one : store.contenders(race.plan())) {
@@ -76,7 +76,7 @@ public record HandOffQuestion(HandOffStore store) implements Question {
         }
     }
 
-    private static void report(Comparison pair, List<Latencies> starts, QuestionResult.Builder answer) {
+    private static void report(Comparison pair, List<Latencies> starts, ScenarioResult.Builder answer) {
         List<Double> ratios = starts.stream()
                 .map(start -> Ratios.ratio(
                         start.of(pair.ours(), pair.percentile()), start.of(pair.rival(), pair.percentile())))

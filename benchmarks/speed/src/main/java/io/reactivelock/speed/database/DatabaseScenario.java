@@ -8,10 +8,10 @@ import static io.reactivelock.speed.database.DatabaseLock.SPRING_INTEGRATION;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.CpuProfiler;
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.Ratios;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.testservers.PostgresServer;
@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The question that runs {@link DatabaseCycle} and {@link Purchases} on its own PostgreSQL server. */
-public final class DatabaseQuestion implements Question {
+/** The scenario that runs {@link DatabaseCycle} and {@link Purchases} on its own PostgreSQL server. */
+public final class DatabaseScenario implements Scenario {
     /** The purchases of a turn, as a share of the plan's hand-offs. */
     private static final int PURCHASE_DIVISOR = 20;
 
@@ -39,15 +39,15 @@ public final class DatabaseQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
+    public Set<Metric> metrics() {
         return Set.of(
-                Key.DATABASE_CPU1_VS_BARE,
-                Key.DATABASE_CPU8_VS_BARE,
-                Key.DATABASE1_VS_BARE,
-                Key.DATABASE8_VS_BARE,
-                Key.DATABASE8_VS_SHEDLOCK,
-                Key.DATABASE8_VS_SPRING,
-                Key.DATABASE_PURCHASE_VS_REDIS);
+                Metric.DATABASE_CPU1_VS_BARE,
+                Metric.DATABASE_CPU8_VS_BARE,
+                Metric.DATABASE1_VS_BARE,
+                Metric.DATABASE8_VS_BARE,
+                Metric.DATABASE8_VS_SHEDLOCK,
+                Metric.DATABASE8_VS_SPRING,
+                Metric.DATABASE_PURCHASE_VS_REDIS);
     }
 
     @Override
@@ -56,37 +56,37 @@ public final class DatabaseQuestion implements Question {
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         try (PostgresServer postgres = PostgresServer.start()) {
-            QuestionResult.Builder answer = new QuestionResult.Builder(this);
+            ScenarioResult.Builder result = new ScenarioResult.Builder(this);
             Workload lone = new Workload("inFlight1", postgres.r2dbcUrl(), List.of(DatabaseLock.values()), 4);
             Workload concurrent = new Workload("inFlight8", postgres.r2dbcUrl(), List.of(DatabaseLock.values()), 4);
             Map<Workload, Scores> scores = Jmh.run(bench, DatabaseCycle.class, "lock", lone, concurrent);
             Scores one = lone.in(scores);
             Scores eight = concurrent.in(scores);
-            cycles(one, "1 in flight", answer);
-            cycles(eight, "8 in flight", answer);
-            purchases(bench, postgres, answer);
-            return answer.note("The server is " + postgres.description() + ", with `fsync=off`.")
-                    .value(Key.DATABASE_CPU1_VS_BARE, one.cpuRatio(REACTIVE_LOCK, BARE))
-                    .value(Key.DATABASE_CPU8_VS_BARE, eight.cpuRatio(REACTIVE_LOCK, BARE))
-                    .value(Key.DATABASE1_VS_BARE, one.ratio(REACTIVE_LOCK, BARE))
-                    .value(Key.DATABASE8_VS_BARE, eight.ratio(REACTIVE_LOCK, BARE))
-                    .value(Key.DATABASE8_VS_SHEDLOCK, eight.ratio(REACTIVE_LOCK, SHEDLOCK_R2DBC))
-                    .value(Key.DATABASE8_VS_SPRING, eight.ratio(REACTIVE_LOCK, SPRING_INTEGRATION))
+            cycles(one, "1 in flight", result);
+            cycles(eight, "8 in flight", result);
+            purchases(bench, postgres, result);
+            return result.note("The server is " + postgres.description() + ", with `fsync=off`.")
+                    .value(Metric.DATABASE_CPU1_VS_BARE, one.cpuRatio(REACTIVE_LOCK, BARE))
+                    .value(Metric.DATABASE_CPU8_VS_BARE, eight.cpuRatio(REACTIVE_LOCK, BARE))
+                    .value(Metric.DATABASE1_VS_BARE, one.ratio(REACTIVE_LOCK, BARE))
+                    .value(Metric.DATABASE8_VS_BARE, eight.ratio(REACTIVE_LOCK, BARE))
+                    .value(Metric.DATABASE8_VS_SHEDLOCK, eight.ratio(REACTIVE_LOCK, SHEDLOCK_R2DBC))
+                    .value(Metric.DATABASE8_VS_SPRING, eight.ratio(REACTIVE_LOCK, SPRING_INTEGRATION))
                     .build();
         }
     }
 
-    private static void cycles(Scores scores, String metric, QuestionResult.Builder answer) {
+    private static void cycles(Scores scores, String metric, ScenarioResult.Builder result) {
         for (DatabaseLock lock : DatabaseLock.values()) {
-            answer.figure(metric, "cycles/s", lock.title(), scores.of(lock))
+            result.figure(metric, "cycles/s", lock.title(), scores.of(lock))
                     .figure("client CPU, " + metric, "µs CPU/cycle", lock.title(), scores.of(lock, CpuProfiler.CLIENT))
                     .figure("server CPU, " + metric, "µs CPU/cycle", lock.title(), scores.of(lock, CpuProfiler.SERVER));
         }
     }
 
-    private static void purchases(Bench bench, PostgresServer postgres, QuestionResult.Builder answer) {
+    private static void purchases(Bench bench, PostgresServer postgres, ScenarioResult.Builder result) {
         bench.progress().accept("Purchases");
         try (Purchases one = Purchases.inOneDatabase(postgres.r2dbcUrl());
                 Purchases two = Purchases.inRedisAndPostgres(bench.redis(), postgres.r2dbcUrl())) {
@@ -103,9 +103,9 @@ public final class DatabaseQuestion implements Question {
                 inOne.add(one.micros());
                 inTwo.add(two.micros());
             }
-            answer.figure("lock and fenced write, p50", "microseconds", "lock in PostgreSQL", Ratios.median(inOne))
+            result.figure("lock and fenced write, p50", "microseconds", "lock in PostgreSQL", Ratios.median(inOne))
                     .figure("lock and fenced write, p50", "microseconds", "lock in Redis", Ratios.median(inTwo))
-                    .value(Key.DATABASE_PURCHASE_VS_REDIS, Ratios.medianRatio(inOne, inTwo));
+                    .value(Metric.DATABASE_PURCHASE_VS_REDIS, Ratios.medianRatio(inOne, inTwo));
         }
     }
 }

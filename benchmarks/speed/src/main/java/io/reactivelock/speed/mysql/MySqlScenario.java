@@ -12,9 +12,9 @@ import static io.reactivelock.speed.mysql.MySqlWriteForm.WRITING;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.BenchmarkException;
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.TrialServers;
 import io.reactivelock.speed.harness.Workload;
@@ -32,29 +32,29 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The question that runs {@link MySqlCycle} and {@link MySqlWrite} on its own MySQL or MariaDB server. The names of its
+ * The scenario that runs {@link MySqlCycle} and {@link MySqlWrite} on its own MySQL or MariaDB server. The names of its
  * keys start with the name of the flavour.
  */
-public final class MySqlQuestion implements Question {
+public final class MySqlScenario implements Scenario {
     /** The time for which a waiter's statements are counted, in turns of the plan. */
     private static final int WAITED_TURNS = 10;
 
     private final MySqlFlavour flavour;
     private final String product;
 
-    private MySqlQuestion(MySqlFlavour flavour, String product) {
+    private MySqlScenario(MySqlFlavour flavour, String product) {
         this.flavour = flavour;
         this.product = product;
     }
 
-    /** Returns the question for MySQL. */
-    public static Question mySql() {
-        return new MySqlQuestion(MySqlFlavour.MYSQL, "MySQL");
+    /** Returns the scenario for MySQL. */
+    public static Scenario mySql() {
+        return new MySqlScenario(MySqlFlavour.MYSQL, "MySQL");
     }
 
-    /** Returns the question for MariaDB. */
-    public static Question mariaDb() {
-        return new MySqlQuestion(MySqlFlavour.MARIADB, "MariaDB");
+    /** Returns the scenario for MariaDB. */
+    public static Scenario mariaDb() {
+        return new MySqlScenario(MySqlFlavour.MARIADB, "MariaDB");
     }
 
     @Override
@@ -68,15 +68,15 @@ public final class MySqlQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
-        return Arrays.stream(Key.values())
+    public Set<Metric> metrics() {
+        return Arrays.stream(Metric.values())
                 .filter(key -> key.name().startsWith(flavour.name() + "_"))
                 .filter(key -> !key.name().contains("_HANDOFF_"))
                 .collect(Collectors.toSet());
     }
 
-    private Key key(String name) {
-        return Key.valueOf(flavour.name() + "_" + name);
+    private Metric metric(String name) {
+        return Metric.valueOf(flavour.name() + "_" + name);
     }
 
     @Override
@@ -85,7 +85,7 @@ public final class MySqlQuestion implements Question {
     }
 
     @Override
-    public QuestionResult answer(Bench all) {
+    public ScenarioResult run(Bench all) {
         flavour.missingExecutable().ifPresent(reason -> {
             throw new BenchmarkException("Cannot run the " + product + " benchmark: " + reason + ".");
         });
@@ -94,7 +94,7 @@ public final class MySqlQuestion implements Question {
                 MySqlServer flushing = startWithFsync(flavour)) {
             String url = withTables(server.newDatabase());
             String durable = withTables(flushing.newDatabase());
-            QuestionResult.Builder answer = new QuestionResult.Builder(this);
+            ScenarioResult.Builder answer = new ScenarioResult.Builder(this);
             try (Database database = new Database(url)) {
                 Statements statements = new Statements(database, url);
                 cycles(bench, statements, durable, answer);
@@ -156,7 +156,7 @@ public final class MySqlQuestion implements Question {
         }
     }
 
-    private void cycles(Bench bench, Statements statements, String durable, QuestionResult.Builder answer) {
+    private void cycles(Bench bench, Statements statements, String durable, ScenarioResult.Builder answer) {
         List<MySqlLock> locks = List.of(REACTIVE_LOCK, SHEDLOCK, SPRING_INTEGRATION);
         Workload one = new Workload("inFlight1", statements.url(), locks, 1);
         Workload eight = new Workload("inFlight8", statements.url(), locks, 3);
@@ -167,24 +167,24 @@ public final class MySqlQuestion implements Question {
         for (int inFlight : List.of(1, Database.CONNECTIONS)) {
             Scores scores = (inFlight == 1 ? one : eight).in(measured);
             locks.forEach(lock -> answer.figure(inFlight + " in flight", "cycles/s", lock.title(), scores.of(lock)));
-            answer.value(key("FREE" + inFlight + "_VS_SHEDLOCK"), scores.ratio(REACTIVE_LOCK, SHEDLOCK))
-                    .value(key("FREE" + inFlight + "_VS_SPRING"), scores.ratio(REACTIVE_LOCK, SPRING_INTEGRATION));
+            answer.value(metric("FREE" + inFlight + "_VS_SHEDLOCK"), scores.ratio(REACTIVE_LOCK, SHEDLOCK))
+                    .value(metric("FREE" + inFlight + "_VS_SPRING"), scores.ratio(REACTIVE_LOCK, SPRING_INTEGRATION));
             Scores onDisk = (inFlight == 1 ? oneOnDisk : eightOnDisk).in(measured);
             pair.forEach(
                     lock -> answer.figure(inFlight + " in flight, fsync", "cycles/s", lock.title(), onDisk.of(lock)));
-            answer.value(key("FREE" + inFlight + "_FSYNC_VS_SHEDLOCK"), onDisk.ratio(REACTIVE_LOCK, SHEDLOCK));
+            answer.value(metric("FREE" + inFlight + "_FSYNC_VS_SHEDLOCK"), onDisk.ratio(REACTIVE_LOCK, SHEDLOCK));
         }
         locks.forEach(lock -> answer.figure("free cycle", "statements", lock.title(), statements.perCycle(lock)));
     }
 
-    private static void waiters(Bench bench, Statements statements, QuestionResult.Builder answer) {
+    private static void waiters(Bench bench, Statements statements, ScenarioResult.Builder answer) {
         Duration waited = bench.plan().turn().multipliedBy(WAITED_TURNS);
         for (MySqlLock lock : MySqlLock.values()) {
             answer.figure("one waiter", "statements/s", lock.title(), statements.perSecondOfWaiting(lock, waited));
         }
     }
 
-    private void writes(Bench bench, Statements statements, String durable, QuestionResult.Builder answer) {
+    private void writes(Bench bench, Statements statements, String durable, ScenarioResult.Builder answer) {
         List<MySqlWriteForm> forms = List.of(MySqlWriteForm.values());
         Workload one = new Workload("connections1", statements.url(), forms, 1);
         Workload eight = new Workload("connections8", statements.url(), forms, 3);
@@ -196,13 +196,13 @@ public final class MySqlQuestion implements Question {
             Scores scores = (inFlight == 1 ? one : eight).in(measured);
             String metric = "write, " + inFlight + " in flight";
             forms.forEach(form -> answer.figure(metric, "writes/s", form.title(), scores.of(form)));
-            answer.value(key("LOCKING" + inFlight + "_VS_PLAIN"), scores.ratio(LOCKING, PLAIN))
-                    .value(key("ROW" + inFlight + "_VS_PLAIN"), scores.ratio(ROW, PLAIN))
-                    .value(key("WRITING" + inFlight + "_VS_PLAIN"), scores.ratio(WRITING, PLAIN))
-                    .value(key("WRITING" + inFlight + "_VS_TRANSACTION"), scores.ratio(WRITING, TRANSACTION));
+            answer.value(metric("LOCKING" + inFlight + "_VS_PLAIN"), scores.ratio(LOCKING, PLAIN))
+                    .value(metric("ROW" + inFlight + "_VS_PLAIN"), scores.ratio(ROW, PLAIN))
+                    .value(metric("WRITING" + inFlight + "_VS_PLAIN"), scores.ratio(WRITING, PLAIN))
+                    .value(metric("WRITING" + inFlight + "_VS_TRANSACTION"), scores.ratio(WRITING, TRANSACTION));
             Scores onDisk = (inFlight == 1 ? oneOnDisk : eightOnDisk).in(measured);
             pair.forEach(form -> answer.figure(metric + ", fsync", "writes/s", form.title(), onDisk.of(form)));
-            answer.value(key("LOCKING" + inFlight + "_FSYNC_VS_PLAIN"), onDisk.ratio(LOCKING, PLAIN));
+            answer.value(metric("LOCKING" + inFlight + "_FSYNC_VS_PLAIN"), onDisk.ratio(LOCKING, PLAIN));
         }
         forms.forEach(form -> answer.figure("write", "statements", form.title(), statements.perWrite(form)));
     }

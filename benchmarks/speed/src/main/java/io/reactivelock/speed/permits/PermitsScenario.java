@@ -2,10 +2,10 @@ package io.reactivelock.speed.permits;
 
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.RedisStats;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.subject.MeasuredLock;
@@ -15,8 +15,8 @@ import java.util.Objects;
 import java.util.Set;
 import reactor.core.publisher.Flux;
 
-/** The question that runs {@link SharedCycle} and measures the Redis memory per holder. */
-public final class PermitsQuestion implements Question {
+/** The scenario that runs {@link SharedCycle} and measures the Redis memory per holder. */
+public final class PermitsScenario implements Scenario {
     private static final int HOLDERS = 1_000;
 
     @Override
@@ -30,13 +30,13 @@ public final class PermitsQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
+    public Set<Metric> metrics() {
         return Set.of(
-                Key.PERMITS1_VS_LOCK,
-                Key.PERMITS64_VS_LOCK,
-                Key.PERMITS_WAITING_VS_REDISSON,
-                Key.PERMITS_BYTES,
-                Key.READERS_VS_REDISSON);
+                Metric.PERMITS1_VS_LOCK,
+                Metric.PERMITS64_VS_LOCK,
+                Metric.PERMITS_WAITING_VS_REDISSON,
+                Metric.PERMITS_BYTES,
+                Metric.READERS_VS_REDISSON);
     }
 
     @Override
@@ -45,7 +45,7 @@ public final class PermitsQuestion implements Question {
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         List<Sharing> free = List.of(Sharing.LOCK, Sharing.PERMITS);
         List<Sharing> shared =
                 List.of(Sharing.PERMITS, Sharing.REDISSON_PERMITS, Sharing.READERS, Sharing.REDISSON_READERS);
@@ -56,16 +56,16 @@ public final class PermitsQuestion implements Question {
         Scores one = lone.in(scores);
         Scores many = concurrent.in(scores);
         Scores same = contended.in(scores);
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
-        free.forEach(sharing -> answer.figure("uncontended, 1 in flight", "cycles/s", sharing.title(), one.of(sharing))
+        ScenarioResult.Builder result = new ScenarioResult.Builder(this);
+        free.forEach(sharing -> result.figure("uncontended, 1 in flight", "cycles/s", sharing.title(), one.of(sharing))
                 .figure("uncontended, 64 in flight", "cycles/s", sharing.title(), many.of(sharing)));
         shared.forEach(
-                sharing -> answer.figure("one lock name, 64 in flight", "cycles/s", sharing.title(), same.of(sharing)));
-        return answer.value(Key.PERMITS1_VS_LOCK, one.ratio(Sharing.PERMITS, Sharing.LOCK))
-                .value(Key.PERMITS64_VS_LOCK, many.ratio(Sharing.PERMITS, Sharing.LOCK))
-                .value(Key.PERMITS_WAITING_VS_REDISSON, same.ratio(Sharing.PERMITS, Sharing.REDISSON_PERMITS))
-                .value(Key.READERS_VS_REDISSON, same.ratio(Sharing.READERS, Sharing.REDISSON_READERS))
-                .value(Key.PERMITS_BYTES, bytesOfAHolder(bench.redis()))
+                sharing -> result.figure("one lock name, 64 in flight", "cycles/s", sharing.title(), same.of(sharing)));
+        return result.value(Metric.PERMITS1_VS_LOCK, one.ratio(Sharing.PERMITS, Sharing.LOCK))
+                .value(Metric.PERMITS64_VS_LOCK, many.ratio(Sharing.PERMITS, Sharing.LOCK))
+                .value(Metric.PERMITS_WAITING_VS_REDISSON, same.ratio(Sharing.PERMITS, Sharing.REDISSON_PERMITS))
+                .value(Metric.READERS_VS_REDISSON, same.ratio(Sharing.READERS, Sharing.REDISSON_READERS))
+                .value(Metric.PERMITS_BYTES, bytesOfAHolder(bench.redis()))
                 .build();
     }
 

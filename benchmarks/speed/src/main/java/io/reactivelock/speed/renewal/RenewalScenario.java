@@ -4,10 +4,10 @@ import static io.reactivelock.speed.subject.Subject.REACTIVE_LOCK;
 import static io.reactivelock.speed.subject.Subject.REDISSON;
 
 import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.RedisStats;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.subject.Subject;
 import java.time.Duration;
 import java.util.EnumMap;
@@ -17,8 +17,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
-/** The question that measures {@link HeldLeases}. Subjects run one at a time, so they do not share the server's CPU. */
-public final class RenewalQuestion implements Question {
+/** The scenario that measures {@link HeldLeases}. Subjects run one at a time, so they do not share the server's CPU. */
+public final class RenewalScenario implements Scenario {
     private record Column(String metric, String unit, ToDoubleFunction<HeldLeases> of) {}
 
     private static final List<Column> COLUMNS = List.of(
@@ -38,12 +38,12 @@ public final class RenewalQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
-        return Set.of(Key.RENEW_CALLS_PER_100_LEASES, Key.RENEW_LATE, Key.HEAP_BYTES_PER_LEASE);
+    public Set<Metric> metrics() {
+        return Set.of(Metric.RENEW_CALLS_PER_100_LEASES, Metric.RENEW_LATE, Metric.HEAP_BYTES_PER_LEASE);
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         int count = bench.plan().leases();
         Duration leaseTime = bench.plan().heldLeaseTime();
         Map<Subject, HeldLeases> measured = new EnumMap<>(Subject.class);
@@ -57,18 +57,18 @@ public final class RenewalQuestion implements Question {
                 measured.put(subject, HeldLeases.measure(holders, count, leaseTime, redis));
             }
         }
-        return answer(count, leaseTime, measured);
+        return result(count, leaseTime, measured);
     }
 
-    private QuestionResult answer(int count, Duration leaseTime, Map<Subject, HeldLeases> measured) {
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
+    private ScenarioResult result(int count, Duration leaseTime, Map<Subject, HeldLeases> measured) {
+        ScenarioResult.Builder result = new ScenarioResult.Builder(this);
         HeldLeases ours = REACTIVE_LOCK.in(measured);
-        COLUMNS.forEach(column -> answer.figures(
+        COLUMNS.forEach(column -> result.figures(
                 column.metric(),
                 column.unit(),
                 List.copyOf(measured.keySet()),
                 subject -> column.of().applyAsDouble(subject.in(measured))));
-        return answer.note(String.format(
+        return result.note(String.format(
                         Locale.ROOT,
                         "One client holds %,d leases with a lease time of %d s and renews them every third of that"
                                 + " time. The measurement lasts %d s. For Redisson, only lost leases are counted,"
@@ -77,9 +77,9 @@ public final class RenewalQuestion implements Question {
                         count,
                         leaseTime.toSeconds(),
                         leaseTime.toSeconds()))
-                .value(Key.RENEW_CALLS_PER_100_LEASES, ours.callsPer100())
-                .value(Key.RENEW_LATE, (double) ours.late())
-                .value(Key.HEAP_BYTES_PER_LEASE, ours.heapBytes())
+                .value(Metric.RENEW_CALLS_PER_100_LEASES, ours.callsPer100())
+                .value(Metric.RENEW_LATE, (double) ours.late())
+                .value(Metric.HEAP_BYTES_PER_LEASE, ours.heapBytes())
                 .build();
     }
 }

@@ -3,17 +3,17 @@ package io.reactivelock.speed.harness;
 import java.util.Set;
 
 /** A benchmark that can be selected with {@code --only} and has its own section in the report. */
-public interface Question {
+public interface Scenario {
     /** Returns the name for {@code --only}. */
     String name();
 
     /** Returns the heading. */
     String title();
 
-    /** Returns the keys that this question must measure. */
-    Set<Key> keys();
+    /** Returns the metrics that this scenario must measure. */
+    Set<Metric> metrics();
 
-    /** Returns whether a quick run includes this question by default. */
+    /** Returns whether a quick run includes this scenario by default. */
     default boolean isQuick() {
         return true;
     }
@@ -25,5 +25,5 @@ public interface Question {
      * @return the result
      * @throws BenchmarkException if a measurement fails
      */
-    QuestionResult answer(Bench bench);
+    ScenarioResult run(Bench bench);
 }

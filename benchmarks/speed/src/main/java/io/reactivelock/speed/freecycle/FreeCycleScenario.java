@@ -10,9 +10,9 @@ import static io.reactivelock.speed.subject.Subject.SPRING_INTEGRATION;
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.CpuProfiler;
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.subject.Subject;
@@ -20,8 +20,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The question that runs {@link FreeCycle}. */
-public final class FreeCycleQuestion implements Question {
+/** The scenario that runs {@link FreeCycle}. */
+public final class FreeCycleScenario implements Scenario {
     private static final String ALLOCATED = "gc.alloc.rate.norm";
     private static final List<Subject> NEEDED = List.of(BARE_LETTUCE, REACTIVE_LOCK, REDISSON);
 
@@ -36,24 +36,24 @@ public final class FreeCycleQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
+    public Set<Metric> metrics() {
         return Set.of(
-                Key.FREE1_VS_BARE,
-                Key.FREE1_VS_REDISSON,
-                Key.FREE64_VS_BARE,
-                Key.FREE64_VS_REDISSON,
-                Key.FREE1024_VS_BARE,
-                Key.CPU1_VS_BARE,
-                Key.CPU1_VS_REDISSON,
-                Key.CPU64_VS_BARE,
-                Key.CPU64_VS_REDISSON,
-                Key.BYTES_PER_CYCLE,
-                Key.BYTES_PER_CYCLE_64,
-                Key.BYTES_PER_CYCLE_REDISSON);
+                Metric.FREE1_VS_BARE,
+                Metric.FREE1_VS_REDISSON,
+                Metric.FREE64_VS_BARE,
+                Metric.FREE64_VS_REDISSON,
+                Metric.FREE1024_VS_BARE,
+                Metric.CPU1_VS_BARE,
+                Metric.CPU1_VS_REDISSON,
+                Metric.CPU64_VS_BARE,
+                Metric.CPU64_VS_REDISSON,
+                Metric.BYTES_PER_CYCLE,
+                Metric.BYTES_PER_CYCLE_64,
+                Metric.BYTES_PER_CYCLE_REDISSON);
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         List<Subject> all = bench.plan().subjects(NEEDED, List.of(REDISSON_FAIR, SPRING_INTEGRATION, SHEDLOCK));
         List<Subject> reactive = bench.plan().subjects(NEEDED, List.of(REDISSON_FAIR));
         Workload lone = new Workload("inFlight1", bench.redis(), all, 4);
@@ -64,34 +64,34 @@ public final class FreeCycleQuestion implements Question {
         Scores many = concurrent.in(scores);
         Scores veryMany = crowded.in(scores);
 
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
-        answer.figures("1 in flight", "cycles/s", all, one::of)
+        ScenarioResult.Builder result = new ScenarioResult.Builder(this);
+        result.figures("1 in flight", "cycles/s", all, one::of)
                 .figures("64 in flight", "cycles/s", all, many::of)
                 .figures("1,024 in flight", "cycles/s", reactive, veryMany::of)
                 .figures("allocated, 1 in flight", "bytes/cycle", all, subject -> one.of(subject, ALLOCATED))
                 .figures("allocated, 64 in flight", "bytes/cycle", all, subject -> many.of(subject, ALLOCATED));
-        cpu(answer, "1 in flight", one, all);
-        cpu(answer, "64 in flight", many, all);
+        cpu(result, "1 in flight", one, all);
+        cpu(result, "64 in flight", many, all);
         if (!all.equals(reactive)) {
-            answer.note("Blocking libraries are not measured with 1,024 in flight, which would take 1,024 threads.");
+            result.note("Blocking libraries are not measured with 1,024 in flight, which would take 1,024 threads.");
         }
-        return answer.value(Key.FREE1_VS_BARE, one.ratio(REACTIVE_LOCK, BARE_LETTUCE))
-                .value(Key.FREE1_VS_REDISSON, one.ratio(REACTIVE_LOCK, REDISSON))
-                .value(Key.FREE64_VS_BARE, many.ratio(REACTIVE_LOCK, BARE_LETTUCE))
-                .value(Key.FREE64_VS_REDISSON, many.ratio(REACTIVE_LOCK, REDISSON))
-                .value(Key.FREE1024_VS_BARE, veryMany.ratio(REACTIVE_LOCK, BARE_LETTUCE))
-                .value(Key.CPU1_VS_BARE, one.cpuRatio(REACTIVE_LOCK, BARE_LETTUCE))
-                .value(Key.CPU1_VS_REDISSON, one.cpuRatio(REACTIVE_LOCK, REDISSON))
-                .value(Key.CPU64_VS_BARE, many.cpuRatio(REACTIVE_LOCK, BARE_LETTUCE))
-                .value(Key.CPU64_VS_REDISSON, many.cpuRatio(REACTIVE_LOCK, REDISSON))
-                .value(Key.BYTES_PER_CYCLE, one.of(REACTIVE_LOCK, ALLOCATED))
-                .value(Key.BYTES_PER_CYCLE_64, many.of(REACTIVE_LOCK, ALLOCATED))
-                .value(Key.BYTES_PER_CYCLE_REDISSON, one.of(REDISSON, ALLOCATED))
+        return result.value(Metric.FREE1_VS_BARE, one.ratio(REACTIVE_LOCK, BARE_LETTUCE))
+                .value(Metric.FREE1_VS_REDISSON, one.ratio(REACTIVE_LOCK, REDISSON))
+                .value(Metric.FREE64_VS_BARE, many.ratio(REACTIVE_LOCK, BARE_LETTUCE))
+                .value(Metric.FREE64_VS_REDISSON, many.ratio(REACTIVE_LOCK, REDISSON))
+                .value(Metric.FREE1024_VS_BARE, veryMany.ratio(REACTIVE_LOCK, BARE_LETTUCE))
+                .value(Metric.CPU1_VS_BARE, one.cpuRatio(REACTIVE_LOCK, BARE_LETTUCE))
+                .value(Metric.CPU1_VS_REDISSON, one.cpuRatio(REACTIVE_LOCK, REDISSON))
+                .value(Metric.CPU64_VS_BARE, many.cpuRatio(REACTIVE_LOCK, BARE_LETTUCE))
+                .value(Metric.CPU64_VS_REDISSON, many.cpuRatio(REACTIVE_LOCK, REDISSON))
+                .value(Metric.BYTES_PER_CYCLE, one.of(REACTIVE_LOCK, ALLOCATED))
+                .value(Metric.BYTES_PER_CYCLE_64, many.of(REACTIVE_LOCK, ALLOCATED))
+                .value(Metric.BYTES_PER_CYCLE_REDISSON, one.of(REDISSON, ALLOCATED))
                 .build();
     }
 
-    private static void cpu(QuestionResult.Builder answer, String metric, Scores scores, List<Subject> subjects) {
-        answer.figures(
+    private static void cpu(ScenarioResult.Builder result, String metric, Scores scores, List<Subject> subjects) {
+        result.figures(
                         "client CPU, " + metric,
                         "µs CPU/cycle",
                         subjects,

@@ -9,19 +9,19 @@ import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
 /**
- * The result of one question.
+ * The result of one scenario.
  *
- * @param question the question
+ * @param scenario the scenario
  * @param figures the measured numbers, in the order of the table
- * @param values the value of each key of the question
+ * @param values the value of each metric of the scenario
  * @param notes sentences for the reader: the omitted subjects and the meaning of the numbers
  */
-public record QuestionResult(Question question, List<Figure> figures, Map<Key, Double> values, List<String> notes) {
-    /** Copies the collections and rejects a result whose keys differ from the keys of its question. */
-    public QuestionResult {
-        if (!values.keySet().equals(question.keys())) {
-            throw new BenchmarkException("The benchmark '" + question.name() + "' must measure "
-                    + Key.names(question.keys()) + ", but measured " + Key.names(values.keySet()) + ".");
+public record ScenarioResult(Scenario scenario, List<Figure> figures, Map<Metric, Double> values, List<String> notes) {
+    /** Copies the collections and rejects a result whose metrics differ from the metrics of its scenario. */
+    public ScenarioResult {
+        if (!values.keySet().equals(scenario.metrics())) {
+            throw new BenchmarkException("The benchmark '" + scenario.name() + "' must measure "
+                    + Metric.names(scenario.metrics()) + ", but measured " + Metric.names(values.keySet()) + ".");
         }
         figures = List.copyOf(figures);
         values = Map.copyOf(values);
@@ -40,18 +40,18 @@ public record QuestionResult(Question question, List<Figure> figures, Map<Key, D
 
     /** Collects a result. */
     public static final class Builder {
-        private final Question question;
+        private final Scenario scenario;
         private final List<Figure> figures = new ArrayList<>();
-        private final Map<Key, Double> values = new EnumMap<>(Key.class);
+        private final Map<Metric, Double> values = new EnumMap<>(Metric.class);
         private final List<String> notes = new ArrayList<>();
 
         /**
          * Creates an empty builder.
          *
-         * @param question the question
+         * @param scenario the scenario
          */
-        public Builder(Question question) {
-            this.question = question;
+        public Builder(Scenario scenario) {
+            this.scenario = scenario;
         }
 
         /** Adds a number for the table. */
@@ -80,12 +80,13 @@ public record QuestionResult(Question question, List<Figure> figures, Map<Key, D
                     .figure(prefix + ", highest start", "ratio", column, Collections.max(starts));
         }
 
-        /** Adds the value of a key. */
-        public Builder value(Key key, double value) {
+        /** Adds the value of a metric. */
+        public Builder value(Metric metric, double value) {
             if (!Double.isFinite(value)) {
-                throw new BenchmarkException("The value of " + key.json() + " must be finite, but was " + value + ".");
+                throw new BenchmarkException(
+                        "The value of " + metric.json() + " must be finite, but was " + value + ".");
             }
-            values.put(key, value);
+            values.put(metric, value);
             return this;
         }
 
@@ -96,8 +97,8 @@ public record QuestionResult(Question question, List<Figure> figures, Map<Key, D
         }
 
         /** Returns the result. */
-        public QuestionResult build() {
-            return new QuestionResult(question, figures, values, notes);
+        public ScenarioResult build() {
+            return new ScenarioResult(scenario, figures, values, notes);
         }
     }
 }

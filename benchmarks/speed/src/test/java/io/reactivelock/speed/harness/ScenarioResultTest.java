@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-class QuestionResultTest {
-    private static final Question QUESTION = new Question() {
+class ScenarioResultTest {
+    private static final Scenario SCENARIO = new Scenario() {
         @Override
         public String name() {
             return "cancel";
@@ -19,20 +19,20 @@ class QuestionResultTest {
         }
 
         @Override
-        public Set<Key> keys() {
-            return Set.of(Key.CANCEL_LEAKS, Key.RENEW_LATE);
+        public Set<Metric> metrics() {
+            return Set.of(Metric.CANCEL_LEAKS, Metric.RENEW_LATE);
         }
 
         @Override
-        public QuestionResult answer(Bench bench) {
+        public ScenarioResult run(Bench bench) {
             throw new UnsupportedOperationException();
         }
     };
 
     @Test
     void rejectsAResultWithAMissingKey() {
-        assertThatThrownBy(() -> new QuestionResult.Builder(QUESTION)
-                        .value(Key.RENEW_LATE, 0)
+        assertThatThrownBy(() -> new ScenarioResult.Builder(SCENARIO)
+                        .value(Metric.RENEW_LATE, 0)
                         .build())
                 .isInstanceOf(BenchmarkException.class)
                 .hasMessage("The benchmark 'cancel' must measure renew_late, cancel_leaks, but measured renew_late.");
@@ -40,17 +40,17 @@ class QuestionResultTest {
 
     @Test
     void rejectsAValueThatIsNotFinite() {
-        assertThatThrownBy(() -> new QuestionResult.Builder(QUESTION).value(Key.RENEW_LATE, Double.NaN))
+        assertThatThrownBy(() -> new ScenarioResult.Builder(SCENARIO).value(Metric.RENEW_LATE, Double.NaN))
                 .isInstanceOf(BenchmarkException.class)
                 .hasMessageContaining("renew_late");
     }
 
     @Test
     void treatsGoalsAsInclusiveBounds() {
-        assertThat(Key.FREE1_VS_BARE.isReached(0.9)).isTrue();
-        assertThat(Key.FREE1_VS_BARE.isReached(0.89)).isFalse();
-        assertThat(Key.CANCEL_LEAKS.isReached(0)).isTrue();
-        assertThat(Key.CANCEL_LEAKS.isReached(1)).isFalse();
-        assertThat(Key.BYTES_PER_CYCLE_REDISSON.isReached(1)).isTrue();
+        assertThat(Metric.FREE1_VS_BARE.isReached(0.9)).isTrue();
+        assertThat(Metric.FREE1_VS_BARE.isReached(0.89)).isFalse();
+        assertThat(Metric.CANCEL_LEAKS.isReached(0)).isTrue();
+        assertThat(Metric.CANCEL_LEAKS.isReached(1)).isFalse();
+        assertThat(Metric.BYTES_PER_CYCLE_REDISSON.isReached(1)).isTrue();
     }
 }

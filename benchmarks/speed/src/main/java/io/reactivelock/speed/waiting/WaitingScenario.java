@@ -1,16 +1,16 @@
 package io.reactivelock.speed.waiting;
 
 import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.RedisStats;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.subject.Subject;
 import java.util.Locale;
 import java.util.Set;
 
-/** The question that measures {@link SilentWaiters} with 10,000 and 50,000 waiters. */
-public final class WaitingQuestion implements Question {
+/** The scenario that measures {@link SilentWaiters} with 10,000 and 50,000 waiters. */
+public final class WaitingScenario implements Scenario {
     private static final int FEW = 10_000;
     private static final int MANY = 50_000;
 
@@ -25,8 +25,8 @@ public final class WaitingQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
-        return Set.of(Key.WAIT_CALLS_10K, Key.WAIT_CPU_10K, Key.WAIT_CALLS_50K, Key.WAIT_FREE_CYCLE);
+    public Set<Metric> metrics() {
+        return Set.of(Metric.WAIT_CALLS_10K, Metric.WAIT_CPU_10K, Metric.WAIT_CALLS_50K, Metric.WAIT_FREE_CYCLE);
     }
 
     /** Returns false: the measurement spans several lease times and takes minutes. */
@@ -36,28 +36,28 @@ public final class WaitingQuestion implements Question {
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         try (RedisStats redis = new RedisStats(bench.redis())) {
             SilentWaiters few = measure(bench, redis, FEW);
             SilentWaiters many = measure(bench, redis, MANY);
-            QuestionResult.Builder answer = new QuestionResult.Builder(this);
-            figures(answer, FEW, few);
-            figures(answer, MANY, many);
-            return answer.note("Each waiter waits for a different lock. All waiters share one client, and a second"
+            ScenarioResult.Builder result = new ScenarioResult.Builder(this);
+            figures(result, FEW, few);
+            figures(result, MANY, many);
+            return result.note("Each waiter waits for a different lock. All waiters share one client, and a second"
                             + " client holds the locks with a lease time of "
                             + Subject.LEASE_TIME.toSeconds() + " s. The cost of the renewals is subtracted.")
-                    .value(Key.WAIT_CALLS_10K, few.callsPerSecond())
-                    .value(Key.WAIT_CPU_10K, few.cpuPercent())
-                    .value(Key.WAIT_CALLS_50K, many.callsPerSecond())
-                    .value(Key.WAIT_FREE_CYCLE, few.freeCycleRatio())
+                    .value(Metric.WAIT_CALLS_10K, few.callsPerSecond())
+                    .value(Metric.WAIT_CPU_10K, few.cpuPercent())
+                    .value(Metric.WAIT_CALLS_50K, many.callsPerSecond())
+                    .value(Metric.WAIT_FREE_CYCLE, few.freeCycleRatio())
                     .build();
         }
     }
 
-    private static void figures(QuestionResult.Builder answer, int count, SilentWaiters measured) {
+    private static void figures(ScenarioResult.Builder result, int count, SilentWaiters measured) {
         String waiters = String.format(Locale.ROOT, "%,d waiters", count);
         String ours = Subject.REACTIVE_LOCK.title();
-        answer.figure(waiters + ": script calls", "calls/s", ours, measured.callsPerSecond())
+        result.figure(waiters + ": script calls", "calls/s", ours, measured.callsPerSecond())
                 .figure(waiters + ": Redis CPU", "% of a processor", ours, measured.cpuPercent())
                 .figure(waiters + ": slowdown of an uncontended lock", "times", ours, measured.freeCycleRatio());
     }

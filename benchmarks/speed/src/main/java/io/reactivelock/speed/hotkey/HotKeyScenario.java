@@ -7,10 +7,10 @@ import static io.reactivelock.speed.subject.Subject.SPRING_INTEGRATION;
 
 import io.reactivelock.speed.harness.Bench;
 import io.reactivelock.speed.harness.Jmh;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.Ratios;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.subject.Subject;
@@ -20,8 +20,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** The question that runs {@link OneClient}, {@link ManyClients} and {@link DrainedQueue}. */
-public final class HotKeyQuestion implements Question {
+/** The scenario that runs {@link OneClient}, {@link ManyClients} and {@link DrainedQueue}. */
+public final class HotKeyScenario implements Scenario {
     private static final List<Subject> NEEDED = List.of(REACTIVE_LOCK, REDISSON);
 
     @Override
@@ -35,16 +35,16 @@ public final class HotKeyQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
+    public Set<Metric> metrics() {
         return Set.of(
-                Key.HOT_LOCAL_VS_REDISSON,
-                Key.HOT_REMOTE_VS_REDISSON,
-                Key.HOT_REMOTE_EVALSHA_PER_HANDOFF,
-                Key.HOT_REMOTE_FAIRNESS);
+                Metric.HOT_LOCAL_VS_REDISSON,
+                Metric.HOT_REMOTE_VS_REDISSON,
+                Metric.HOT_REMOTE_EVALSHA_PER_HANDOFF,
+                Metric.HOT_REMOTE_FAIRNESS);
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         List<Subject> subjects = bench.plan().subjects(NEEDED, List.of(REDISSON_FAIR, SPRING_INTEGRATION));
         Scores local = run(bench, OneClient.class, "waiters100", subjects);
         Scores remote = run(bench, ManyClients.class, "clients16", subjects);
@@ -54,17 +54,17 @@ public final class HotKeyQuestion implements Question {
             scriptCalls.put(subject, DrainedQueue.scriptCallsPerHandOff(subject, bench.redis()));
         });
 
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
-        answer.figures("1 client, 100 waiters", "cycles/s", subjects, local::of)
+        ScenarioResult.Builder result = new ScenarioResult.Builder(this);
+        result.figures("1 client, 100 waiters", "cycles/s", subjects, local::of)
                 .figures("16 clients, 1 waiter each", "cycles/s", subjects, remote::of)
                 .figures("16 clients, fairness", "ratio", subjects, subject -> fairness(remote, subject))
                 .figures("16 clients, script calls", "calls/hand-off", subjects, scriptCalls::get);
-        return answer.note("Fairness is the lowest number of grants per client divided by the highest. Bare Lettuce"
+        return result.note("Fairness is the lowest number of grants per client divided by the highest. Bare Lettuce"
                         + " and ShedLock are not measured because they cannot wait for a lock.")
-                .value(Key.HOT_LOCAL_VS_REDISSON, local.ratio(REACTIVE_LOCK, REDISSON))
-                .value(Key.HOT_REMOTE_VS_REDISSON, remote.ratio(REACTIVE_LOCK, REDISSON))
-                .value(Key.HOT_REMOTE_FAIRNESS, fairness(remote, REACTIVE_LOCK))
-                .value(Key.HOT_REMOTE_EVALSHA_PER_HANDOFF, Objects.requireNonNull(scriptCalls.get(REACTIVE_LOCK)))
+                .value(Metric.HOT_LOCAL_VS_REDISSON, local.ratio(REACTIVE_LOCK, REDISSON))
+                .value(Metric.HOT_REMOTE_VS_REDISSON, remote.ratio(REACTIVE_LOCK, REDISSON))
+                .value(Metric.HOT_REMOTE_FAIRNESS, fairness(remote, REACTIVE_LOCK))
+                .value(Metric.HOT_REMOTE_EVALSHA_PER_HANDOFF, Objects.requireNonNull(scriptCalls.get(REACTIVE_LOCK)))
                 .build();
     }
 

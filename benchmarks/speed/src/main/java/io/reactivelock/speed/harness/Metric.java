@@ -6,7 +6,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /** The values of a run that have a goal. Their names in lower case are the keys of the JSON object. */
-public enum Key {
+public enum Metric {
     SALE_REACTOR_LONE("Sale with Reactor, 1 in flight: throughput relative to Redisson", Goal.AT_LEAST, 0.9),
     SALE_REACTOR_ITEMS("Sale with Reactor, 16 items: throughput relative to Redisson", Goal.AT_LEAST, 1),
     SALE_REACTOR_HOT("Sale with Reactor, 16 on one item: throughput relative to Redisson", Goal.AT_LEAST, 1.4),
@@ -347,8 +347,8 @@ public enum Key {
             "Uncontended lock in ZooKeeper, 64 in flight: throughput relative to Curator", Goal.AT_LEAST, 2),
     ZOOKEEPER_HANDOFF_P50_VS_CURATOR("Hand-off in ZooKeeper: p50 latency relative to Curator", Goal.AT_MOST, 0.6);
 
-    /** The keys that other load on the machine barely affects. */
-    private static final Set<Key> STEADY = EnumSet.of(
+    /** The metrics that other load on the machine barely affects. */
+    private static final Set<Metric> STEADY = EnumSet.of(
             SALE_POSTGRES_ROUND_TRIPS,
             SALE_REDIS_ROUND_TRIPS,
             SALE_WAL_SYNCS,
@@ -396,7 +396,7 @@ public enum Key {
         STATED
     }
 
-    Key(String title, Goal goal, double bound) {
+    Metric(String title, Goal goal, double bound) {
         this.title = title;
         this.goal = goal;
         this.bound = bound;
@@ -407,8 +407,8 @@ public enum Key {
         return name().toLowerCase(Locale.ROOT);
     }
 
-    static String names(Set<Key> keys) {
-        return keys.stream().sorted().map(Key::json).collect(Collectors.joining(", "));
+    static String names(Set<Metric> metrics) {
+        return metrics.stream().sorted().map(Metric::json).collect(Collectors.joining(", "));
     }
 
     /** Returns the row label for the report. */

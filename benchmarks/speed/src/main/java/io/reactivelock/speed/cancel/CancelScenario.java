@@ -8,10 +8,10 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Key;
-import io.reactivelock.speed.harness.Question;
-import io.reactivelock.speed.harness.QuestionResult;
+import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.RedisStats;
+import io.reactivelock.speed.harness.Scenario;
+import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.SpeedPlan;
 import io.reactivelock.speed.subject.MeasuredLock;
 import io.reactivelock.speed.subject.MeasuredLock.HeldLock;
@@ -26,8 +26,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.ToLongFunction;
 import reactor.core.publisher.Mono;
 
-/** The question that counts the leaks after a {@link Storm}. */
-public final class CancelQuestion implements Question {
+/** The scenario that counts the leaks after a {@link Storm}. */
+public final class CancelScenario implements Scenario {
     /** Every lease that is not renewed has expired after this many lease times. */
     private static final int LEASE_TIMES_TO_SETTLE = 3;
 
@@ -50,12 +50,12 @@ public final class CancelQuestion implements Question {
     }
 
     @Override
-    public Set<Key> keys() {
-        return Set.of(Key.CANCEL_LEAKS);
+    public Set<Metric> metrics() {
+        return Set.of(Metric.CANCEL_LEAKS);
     }
 
     @Override
-    public QuestionResult answer(Bench bench) {
+    public ScenarioResult run(Bench bench) {
         SpeedPlan plan = bench.plan();
         GrownHeap heap = new GrownHeap();
         Map<Subject, Leftovers> left = new EnumMap<>(Subject.class);
@@ -70,14 +70,14 @@ public final class CancelQuestion implements Question {
                                 : redissons(bench.redis(), plan, redis));
             }
         }
-        return answer(plan, left, heap);
+        return result(plan, left, heap);
     }
 
-    private QuestionResult answer(SpeedPlan plan, Map<Subject, Leftovers> left, GrownHeap heap) {
-        QuestionResult.Builder answer = new QuestionResult.Builder(this);
-        COUNTS.forEach(count -> answer.figures(count.metric(), "left", List.copyOf(left.keySet()), subject ->
+    private ScenarioResult result(SpeedPlan plan, Map<Subject, Leftovers> left, GrownHeap heap) {
+        ScenarioResult.Builder result = new ScenarioResult.Builder(this);
+        COUNTS.forEach(count -> result.figures(count.metric(), "left", List.copyOf(left.keySet()), subject ->
                 (double) count.of().applyAsLong(subject.in(left))));
-        answer.figure("client heap objects", "left", REACTIVE_LOCK.title(), (double) heap.objects())
+        result.figure("client heap objects", "left", REACTIVE_LOCK.title(), (double) heap.objects())
                 .note(String.format(
                         Locale.ROOT,
                         "Each library had %,d acquires cancelled, with a lease time of %d s. Leaks were counted after"
@@ -86,9 +86,10 @@ public final class CancelQuestion implements Question {
                         plan.cancelledLeaseTime().toSeconds(),
                         patience(plan).toSeconds()));
         if (heap.objects() > 0) {
-            answer.note("Leaked objects by class: " + heap + ".");
+            result.note("Leaked objects by class: " + heap + ".");
         }
-        return answer.value(Key.CANCEL_LEAKS, (double) (REACTIVE_LOCK.in(left).total() + heap.objects()))
+        return result.value(
+                        Metric.CANCEL_LEAKS, (double) (REACTIVE_LOCK.in(left).total() + heap.objects()))
                 .build();
     }
 
@@ -156,7 +157,7 @@ public final class CancelQuestion implements Question {
             new Storm(
                             plan.cancels(),
                             (name, hold) -> Mono.usingWhen(
-                                    locks.acquire(name), held -> Mono.delay(hold), CancelQuestion::released))
+                                    locks.acquire(name), held -> Mono.delay(hold), CancelScenario::released))
                     .cancel(plan.cancels());
             left = Leftovers.whenSettled(redis, patience(plan), key -> true);
         }
