@@ -29,7 +29,7 @@ final class Hold<T> implements Closeable {
     private final Duration disposeTimeout;
 
     /** The pending result, or null once it has completed. */
-    private volatile @Nullable Answer<T> call;
+    private volatile @Nullable PromiseSubscriber<T> call;
 
     private volatile @Nullable WeakReference<VertxLease> lease;
     /** A strong reference to the lease while its work runs, because the work itself may keep none. */
@@ -45,7 +45,7 @@ final class Hold<T> implements Closeable {
     /** Starts the call. A rejected call fails without a context, because a closed Vertx cannot run listeners. */
     Future<T> begin(Mono<T> attempt) {
         Promise<T> result = context.promise();
-        Answer<T> answer = new Answer<>(result) {
+        PromiseSubscriber<T> answer = new PromiseSubscriber<>(result) {
             @Override
             protected void hookFinally(SignalType end) {
                 answered();
@@ -119,7 +119,7 @@ final class Hold<T> implements Closeable {
             end(held).onComplete(answered -> done.succeed());
             return;
         }
-        Answer<T> waiting = call;
+        PromiseSubscriber<T> waiting = call;
         if (waiting != null) {
             waiting.promise.tryFail(new LockClientDisposedException(lockName));
             waiting.cancel();
@@ -132,7 +132,7 @@ final class Hold<T> implements Closeable {
      * client. The result fails first, so that work which ends because of the release is not reported as a success.
      */
     private Future<@Nullable Void> end(VertxLease held) {
-        Answer<T> waiting = call;
+        PromiseSubscriber<T> waiting = call;
         if (waiting != null) {
             waiting.promise.tryFail(
                     working != null

@@ -29,7 +29,7 @@ public final class VertxLease {
         this.context = context;
         this.lease = lease;
         this.lost = context.promise();
-        lease.lost().doOnTerminate(ended).subscribe(new Answer<>(lost));
+        lease.lost().doOnTerminate(ended).subscribe(new PromiseSubscriber<>(lost));
     }
 
     /** {@return the lock name} */
@@ -99,7 +99,7 @@ public final class VertxLease {
      */
     public Future<Boolean> release() {
         Promise<Boolean> result = caller().promise();
-        lease.release().map(held -> held && !isLost()).subscribe(new Answer<>(result));
+        lease.release().map(held -> held && !isLost()).subscribe(new PromiseSubscriber<>(result));
         return result.future();
     }
 

@@ -238,7 +238,7 @@ public final class VertxLockClient {
 
     private Future<Void> call(Mono<Void> question) {
         Promise<Void> answered = vertx.getOrCreateContext().promise();
-        question.subscribe(new Answer<>(answered));
+        question.subscribe(new PromiseSubscriber<>(answered));
         return answered.future();
     }
 

@@ -18,9 +18,9 @@ import reactor.util.Loggers;
  * the request finds               it
  * ------------------------------  ----------------------------------------------------------
  * no memory for its body          gets 503 before the body is read
- * a free place                    runs its transaction
- * no place, and a short queue     waits; looks for a stored response; gets 503 after its time
- * no place, and a full queue      looks for a stored response, or else gets 503
+ * a free permit                   runs its transaction
+ * no permit, and a short queue    waits; looks for a stored response; gets 503 after its time
+ * no permit, and a full queue     looks for a stored response, or else gets 503
  * }</pre>
  *
  * <p>The queue and large bodies get three quarters of the memory, so they cannot keep a small retry from its replay.
@@ -39,9 +39,9 @@ public final class Intake {
 
     private final IdempotencyOptions options;
     private final Store store;
-    private final Places running;
-    private final Places smallLookUps = new Places(1);
-    private final Places largeLookUps = new Places(1);
+    private final ConcurrencyLimiter running;
+    private final ConcurrencyLimiter smallLookUps = new ConcurrencyLimiter(1);
+    private final ConcurrencyLimiter largeLookUps = new ConcurrencyLimiter(1);
     private final long memory;
     private long used;
 
@@ -60,7 +60,8 @@ public final class Intake {
         int spare = Math.max(1, size / 5);
         this.options = options;
         this.store = store;
-        this.running = new Places(options.maxRunning() > 0 ? options.maxRunning() : Math.max(1, size - spare));
+        this.running =
+                new ConcurrencyLimiter(options.maxRunning() > 0 ? options.maxRunning() : Math.max(1, size - spare));
         this.memory = Math.max(options.maxMemory(), 2L * options.maxRequestBody());
     }
 
@@ -117,7 +118,7 @@ public final class Intake {
     /**
      * Runs the transaction of an attempt in its turn, and emits the response. A cancel ends only the wait.
      *
-     * @param thread the place for a call of the database after a wait
+     * @param thread runs the database call after a wait
      */
     public Mono<Response> serve(Attempt attempt, Ticket ticket, Mono<String> transaction, Executor thread) {
         Mono<Response> run = attempt.run(transaction, store)
@@ -126,13 +127,13 @@ public final class Intake {
         return running.run(
                         run.map(Mono::just),
                         thread,
-                        Mono.defer(() -> withoutPlace(attempt, ticket, thread))
+                        Mono.defer(() -> withoutPermit(attempt, ticket, thread))
                                 .map(response -> Mono.just(response).doOnNext(this::count)))
                 .flatMap(chosen -> chosen);
     }
 
-    private Mono<Response> withoutPlace(Attempt attempt, Ticket ticket, Executor thread) {
-        Places lookUps = ticket.isLarge() ? largeLookUps : smallLookUps;
+    private Mono<Response> withoutPermit(Attempt attempt, Ticket ticket, Executor thread) {
+        ConcurrencyLimiter lookUps = ticket.isLarge() ? largeLookUps : smallLookUps;
         boolean mayWait = hasShortQueue();
         Mono<Response> refusal = Mono.fromSupplier(() -> overloaded().response());
         Mono<String> stored = store.lookUp()

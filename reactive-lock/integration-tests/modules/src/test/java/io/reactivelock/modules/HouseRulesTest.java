@@ -255,7 +255,7 @@ class HouseRulesTest {
                 .that()
                 .haveSimpleNameStartingWith("VertxL")
                 .or()
-                .areAssignableTo("io.reactivelock.vertx.Answer")
+                .areAssignableTo("io.reactivelock.vertx.PromiseSubscriber")
                 .should()
                 .dependOnClassesThat()
                 .resideInAPackage("io.lettuce..")

@@ -7,10 +7,10 @@ import reactor.core.publisher.BaseSubscriber;
  * A subscriber that completes a promise with the publisher's value, or with null if there is none. A stopped event loop
  * rejects the promise's listeners. {@link BaseSubscriber} keeps that exception away from the lock client and logs it.
  */
-class Answer<T> extends BaseSubscriber<T> {
+class PromiseSubscriber<T> extends BaseSubscriber<T> {
     final Promise<T> promise;
 
-    Answer(Promise<T> promise) {
+    PromiseSubscriber(Promise<T> promise) {
         this.promise = promise;
     }
 

@@ -13,19 +13,20 @@ import reactor.core.publisher.Signal;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** A limit for concurrent work, with a fair queue. A cancel ends a wait, but no work that has its place. (R8) */
-final class Places {
-    private static final Logger LOG = Loggers.getLogger(Places.class);
+/** A limit for concurrent work, with a fair queue. A cancel ends a wait, but no work that has a permit. (R8) */
+final class ConcurrencyLimiter {
+    // Logging configurations may refer to this released name.
+    private static final Logger LOG = Loggers.getLogger("io.reactivelock.idempotency.internal.Places");
 
     private final Set<Runnable> waiting = new LinkedHashSet<>();
     private int free;
 
-    Places(int count) {
+    ConcurrencyLimiter(int count) {
         this.free = count;
     }
 
     /**
-     * Runs the work as soon as a place is free.
+     * Runs the work as soon as a permit is free.
      *
      * @param thread starts work that has waited, so that a series of quick failures needs no deep stack
      * @param instead runs during the wait; if it ends first, its result counts and the work never starts
@@ -42,15 +43,15 @@ final class Places {
                 alternative.dispose();
                 thread.execute(start);
             };
-            boolean hasPlace = enter(waiter);
+            boolean hasPermit = enter(waiter);
             sink.onCancel(() -> {
                 isGone.set(true);
-                if (!hasPlace) {
+                if (!hasPermit) {
                     withdraw(waiter);
                     alternative.dispose();
                 }
             });
-            if (hasPlace) {
+            if (hasPermit) {
                 start.run();
             } else {
                 alternative.update(instead.materialize()
