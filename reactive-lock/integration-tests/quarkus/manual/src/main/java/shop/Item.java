@@ -1,4 +1,4 @@
-package io.reactivelock.quarkus;
+package shop;
 
 import io.quarkus.hibernate.reactive.panache.PanacheEntityBase;
 import jakarta.persistence.Entity;

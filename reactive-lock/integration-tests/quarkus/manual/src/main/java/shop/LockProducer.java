@@ -1,4 +1,4 @@
-package io.reactivelock.quarkus;
+package shop;
 
 import io.reactivelock.fencing.mutiny.FencedSessions;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
@@ -34,8 +34,9 @@ class LockProducer {
         return FencedSessions.create(guard, factory);
     }
 
-    void start(@Observes Startup event, MutinyFencingGuard guard) {
-        guard.createSchema()
+    void start(@Observes Startup event, MutinyLockClient locks, MutinyFencingGuard guard) {
+        locks.connect()
+                .chain(guard::createSchema)
                 .chain(() -> guard.enforce("item", "'item:' || sku"))
                 .await()
                 .atMost(Duration.ofSeconds(30));

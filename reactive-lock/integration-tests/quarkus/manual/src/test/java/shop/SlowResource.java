@@ -1,4 +1,4 @@
-package io.reactivelock.quarkus;
+package shop;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.mutiny.MutinyLockClient;

@@ -1,4 +1,4 @@
-package io.reactivelock.quarkus;
+package shop;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -13,6 +13,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.quarkustests.ShopServers;
 import io.reactivelock.redis.RedisLockBackend;
 import io.smallrye.mutiny.Uni;
 import io.vertx.mutiny.sqlclient.Pool;
@@ -36,7 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The application of docs/quarkus.md, inside Quarkus and over HTTP. */
+/** The application with hand-written beans, inside Quarkus and over HTTP. */
 @QuarkusTest
 @QuarkusTestResource(ShopServers.class)
 class PurchaseTest {

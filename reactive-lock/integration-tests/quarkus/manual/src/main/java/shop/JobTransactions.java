@@ -1,4 +1,4 @@
-package io.reactivelock.quarkus;
+package shop;
 
 import io.quarkus.vertx.VertxContextSupport;
 import io.reactivelock.Lease;

@@ -1,4 +1,4 @@
-package io.reactivelock.quarkus;
+package shop;
 
 import io.quarkus.hibernate.reactive.panache.Panache;
 import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
