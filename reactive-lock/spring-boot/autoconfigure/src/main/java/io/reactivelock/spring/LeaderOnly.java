@@ -9,7 +9,7 @@ import java.lang.annotation.Target;
 /**
  * Marks a method that runs only on the elected leader. Other instances skip the method and return an empty result. Each
  * instance takes part in the election for as long as it runs, so the work stays on one instance. With {@link Locked},
- * each run goes to the first instance that asks.
+ * each run goes to whichever instance acquires the lock first.
  *
  * <pre>{@code
  * @Scheduled(fixedDelay = 5000)
@@ -20,16 +20,18 @@ import java.lang.annotation.Target;
  * }</pre>
  *
  * <p>A reactive method checks the leadership on subscription, and has the leader's lease in the Reactor Context. A
- * blocking method has the lease on its thread, and returns null or an empty {@code Optional} if it is skipped. Each term
- * starts with an advance of the application's guards, so that its writes are fenced. If the leadership is lost, the work
- * is stopped and fails with {@link io.reactivelock.LeaseLostException}. Requires {@code reactive-lock-recipes}.
+ * blocking method has the lease on its thread, and returns null or an empty {@code Optional} if it is skipped. The
+ * application's guards advance the fence at the start of each term, so that the leader's writes are fenced. If the
+ * leadership is lost, the work is stopped and fails with {@link io.reactivelock.LeaseLostException}. Requires
+ * {@code reactive-lock-recipes}.
  *
  * <p>At shutdown, the leader starts no new call, and keeps its lock until the running calls end or Spring's shutdown
  * timeout passes. If a guard rejects its token, as after cleanup has deleted its fence, the leader steps down and
  * campaigns for a higher one.
  *
  * <p>An instance does not campaign if all methods of the election are {@code @Scheduled}, and none is scheduled there.
- * A direct call then leads for its own duration, unless another instance leads or was called directly first.
+ * A direct call on such an instance makes it the leader for the duration of the call, unless another instance is the
+ * leader or was called directly first.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

@@ -30,15 +30,16 @@ import org.springframework.core.annotation.AliasFor;
  * also fails the subscription.
  *
  * <p>A reactive method returns {@code Mono}, {@code Flux}, Kotlin's {@code Flow} or another deferred type known to
- * Spring's {@code ReactiveAdapterRegistry}, or is a suspending function. A future or a stream fails at startup, as does
- * an unparsable name, an invalid duration or an unknown profile.
+ * Spring's {@code ReactiveAdapterRegistry}, or is a suspending function. Startup fails if the method returns a future
+ * or a stream, or if the annotation has an unparsable name, an invalid duration or an unknown profile.
  *
  * <p>Any other method blocks, and runs on the caller's thread as in {@code BlockingLockClient.withLock}. Before it
- * waits, it clears the sessions of JPA and MyBatis that its thread has open. The next commit still stores a change to an
- * entity that was loaded before, or fails if that would overwrite another.
+ * waits for the lock, it clears the JPA and MyBatis sessions that are open on its thread. The next commit still saves
+ * changes to an entity that was loaded earlier, but fails if they would overwrite another holder's changes.
  *
- * <p>Each method {@linkplain LockRequest#reentrant() re-enters} a lock that its chain or thread holds already, also
- * inside the outer method's transaction. Parallel branches take turns, and a transaction keeps its turn until it ends.
+ * <p>The lock is {@linkplain LockRequest#reentrant() reentrant}: a nested call reuses a lock that its reactive chain or
+ * thread already holds, even inside the outer method's transaction. Concurrent nested calls run one at a time. A nested
+ * call inside a transaction blocks calls from outside that transaction until it commits or rolls back.
  *
  * <p>The bean's proxy acquires the lock, so a call from within the same object takes no lock, as with all Spring
  * advice. Methods that Spring would call without the proxy fail at startup: private, static and final methods,
@@ -47,8 +48,8 @@ import org.springframework.core.annotation.AliasFor;
  *
  * <p>The lock is acquired outside {@code @Transactional}, so that the next holder reads committed data. If a
  * transaction is already active, the call fails with {@code IllegalTransactionStateException}, because the lock would
- * be released before the commit. That does not apply to a method with {@code REQUIRES_NEW} or {@code NOT_SUPPORTED},
- * and to a blocking method after a commit or in the transaction of a test.
+ * be released before the commit. That does not apply to a method with {@code REQUIRES_NEW} or {@code NOT_SUPPORTED}, or
+ * to a blocking method that is called after the commit or in a test-managed transaction.
  *
  * <p>On a type, the annotation applies to every public method that has no {@code @Locked} of its own. As a
  * meta-annotation, it supports attribute overrides with {@link AliasFor}.
@@ -101,7 +102,7 @@ public @interface Locked {
      * }</pre>
      *
      * <p>A call with {@code pear} and {@code apple} takes {@code item:apple} and then {@code item:pear}, as if the
-     * annotation were repeated. Each lock is fenced with its own token, and the loss of one lease ends the work.
+     * annotation were repeated. Each lock is fenced with its own token, and losing any of the leases stops the work.
      *
      * <p>Exactly one expression must yield a collection or an array. The call fails with
      * {@link IllegalArgumentException}, before it takes any lock, if an element is null, if it would need more than 100
@@ -186,15 +187,16 @@ public @interface Locked {
      * as with {@link OnBusy#SKIP}, including direct calls and retries of a failed run. If the cron expression is
      * {@code "-"}, every call that gets the lock runs.
      *
-     * <p>If the lock store or the guard fails before the method starts, the call retries for the wait time plus twice the
-     * lease time, or for half of {@link #holdAtLeast} if that is set. It fails then, at the end of its period, or at
-     * shutdown. A blocking call keeps its thread meanwhile.
+     * <p>If the lock store or the guard fails before the method starts, the call retries for the wait time plus twice
+     * the lease time, or for half of {@link #holdAtLeast} if that is set. The call fails when that time is up, its
+     * period ends or the application shuts down. A blocking call occupies its thread while it retries.
      *
      * <p>A call shortly before a cron time counts as an early trigger, and waits for that time. The margin is five
      * seconds or a tenth of the period, whichever is shorter.
      *
      * <p>Startup fails unless the method has one {@code cron} or {@code fixedRate} trigger and one lock, whose name has
-     * no expression and belongs to no other such job. It also needs {@code reactive-lock-recipes} and a store with notes.
+     * no expression and belongs to no other such job. It also needs {@code reactive-lock-recipes} and a lock store that
+     * supports notes.
      *
      * @return whether to limit the method to one run per period
      */
@@ -218,8 +220,9 @@ public @interface Locked {
         AUTO,
         /**
          * Requires a {@code FencingGuard} bean, without which the application fails to start. Under
-         * {@code @AutoConfigureReactiveLock} or with {@code reactive-lock.store=memory}, a database without a guard only
-         * causes a warning. So does a method whose lease no pool can see, such as a reactive method on JDBC.
+         * {@code @AutoConfigureReactiveLock} or with {@code reactive-lock.store=memory}, a database without a guard
+         * only causes a warning. So does a method whose writes no connection pool can check, such as a reactive method
+         * on JDBC.
          */
         TRUE,
         /** Takes only the lock. Use it for work that writes no guarded data. */
@@ -230,7 +233,10 @@ public @interface Locked {
     enum OnBusy {
         /** Waits for the lock, and fails with {@link LockTimeoutException} after the wait time. */
         WAIT,
-        /** Tries once, and skips the method. The result is then empty, or null for a blocking type that cannot be. */
+        /**
+         * Tries once, and skips the method if the lock is held. The result is then empty, or null for a blocking return
+         * type that has no empty value.
+         */
         SKIP,
         /** Tries once, and fails with a {@link LockTimeoutException} that reports a wait time of zero. */
         FAIL

@@ -4,9 +4,9 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.dao.NonTransientDataAccessException;
 
 /**
- * Exception for a write that bypassed the guard. It has two causes. A {@link Fenced} repository found no lease for its
- * resource in the Reactor Context, and sent nothing. Or a table under {@code enforce} rejected the write (SQLSTATE
- * {@code FG005}), and the transaction can only roll back.
+ * Thrown when a write bypasses the guard. Either a {@link Fenced} repository found no lease for its resource in the
+ * Reactor Context, and sent nothing, or an enforced table rejected the write (SQLSTATE {@code FG005}), and the
+ * transaction can only roll back.
  *
  * <p>A retry fails in the same way. Take the lock around the write, or check the token in the write's transaction.
  */

@@ -37,7 +37,7 @@ final class Boot3HealthAutoConfiguration {
         return new Indicator(beans);
     }
 
-    /** Looks its beans up late, because Spring creates a factory as soon as it needs the type. */
+    /** Looks up its dependencies lazily, because Spring creates a factory bean as soon as it needs its type. */
     private record Indicator(ConfigurableListableBeanFactory beans) implements FactoryBean<Object> {
         @Override
         public Class<?> getObjectType() {

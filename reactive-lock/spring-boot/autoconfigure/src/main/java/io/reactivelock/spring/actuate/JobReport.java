@@ -15,10 +15,10 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** Reads the last runs of jobs from the store. Loaded only if there is a job, which needs the recipes module. */
+/** Reads the last run of each job from the lock store. Needs the recipes module, so it is loaded only for jobs. */
 final class JobReport {
     /** Short, so that the endpoint stays usable during an outage. */
-    private static final Duration LIMIT = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     /** Keeps a request from taking every connection of a pool. */
     private static final int CONCURRENT_READS = 2;
@@ -46,7 +46,7 @@ final class JobReport {
                                 .doOnError(e -> LOG.debug("Could not read the last run of job '" + job.name() + "'", e))
                                 .onErrorComplete(),
                         CONCURRENT_READS)
-                .take(LIMIT)
+                .take(TIMEOUT)
                 .collectMap(Map.Entry::getKey, Map.Entry::getValue)
                 .blockOptional()
                 .orElseThrow();

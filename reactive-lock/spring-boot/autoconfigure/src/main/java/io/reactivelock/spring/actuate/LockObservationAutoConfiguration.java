@@ -37,14 +37,14 @@ final class LockObservationAutoConfiguration {
             ObjectProvider<LockObservationConvention> convention,
             ObjectProvider<ObservationHandler<?>> handlers,
             ObjectProvider<LockMetrics> metrics) {
-        return client -> metrics.stream().findAny().isPresent() && makeMetersAtMost(handlers)
+        return client -> metrics.stream().findAny().isPresent() && onlyCreateMeters(handlers)
                 ? client
                 : LockObservations.observe(
                         client, registry, convention.getIfAvailable(() -> LockObservationConvention.DEFAULT));
     }
 
     /** Returns whether all handlers only create meters. The filter denies these meters, so observing is pointless. */
-    private static boolean makeMetersAtMost(ObjectProvider<ObservationHandler<?>> handlers) {
+    private static boolean onlyCreateMeters(ObjectProvider<ObservationHandler<?>> handlers) {
         List<ObservationHandler<?>> all = handlers.stream().toList();
         return !all.isEmpty() && all.stream().allMatch(MeterObservationHandler.class::isInstance);
     }

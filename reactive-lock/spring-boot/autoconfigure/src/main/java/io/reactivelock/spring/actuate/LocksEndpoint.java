@@ -31,7 +31,7 @@ import org.springframework.boot.actuate.endpoint.web.annotation.EndpointWebExten
 
 /**
  * Actuator endpoint that shows the leases and waiters of this process, and the last runs of its jobs. A browser gets
- * {@link LocksPage} instead, which shows the locks of all processes and can revoke one behind a fence.
+ * {@link LocksPage} instead, which shows the locks of all processes and can revoke a lock and fence off its holder.
  */
 @Endpoint(id = "locks")
 final class LocksEndpoint {
@@ -165,7 +165,7 @@ final class LocksEndpoint {
                 held.lease().remaining());
     }
 
-    /** {@return whether the application has a function that can change a name} */
+    /** {@return whether the application has a {@link SanitizingFunction}, which may mask lock names} */
     boolean sanitizes() {
         return sanitizes;
     }

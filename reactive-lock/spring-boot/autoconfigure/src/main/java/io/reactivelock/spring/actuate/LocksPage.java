@@ -40,7 +40,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
     private final ApplicationContext application;
     private final Sinks.Empty<Void> closing = Sinks.empty();
 
-    /** @param page null if the backend has no directory */
+    /** @param page null if the backend cannot list its locks */
     LocksPage(
             @Nullable LockPage page,
             LocksEndpoint endpoint,
@@ -57,7 +57,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
     /** The header that Spring Security expects on a POST. */
     record Csrf(String header, String token) {}
 
-    /** {@return whether a request for the endpoint's path is one of the page} */
+    /** {@return whether the page, rather than a JSON operation, handles a request to the endpoint's path} */
     boolean serves(String method, @Nullable String rawQuery, String accept) {
         if (page == null) {
             return false;
@@ -73,7 +73,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
         return rawQuery != null && ("&" + rawQuery).contains("&view=");
     }
 
-    /** HttpURLConnection also puts HTML first, but it does not name XHTML, and must get JSON. */
+    /** Detects a browser. HttpURLConnection also prefers HTML, but does not list XHTML, and must get JSON. */
     private static boolean isBrowser(String accept) {
         List<String> types = types(accept);
         return types.get(0).equals(MediaType.TEXT_HTML_VALUE)
@@ -111,7 +111,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
         return endpoint.sanitizes() ? reader.masked(name -> endpoint.hides(name, true)) : reader;
     }
 
-    /** Fits the principal's name to the page's rule, so that an odd name does not keep its user from the page. */
+    /** Converts the principal's name to a valid operator name, so that an unusual name does not break the page. */
     private static String operator(SecurityContext caller) {
         Principal principal = caller.getPrincipal();
         String name = principal == null ? "" : Objects.toString(principal.getName(), "");
@@ -119,7 +119,7 @@ final class LocksPage implements ApplicationListener<ContextClosedEvent> {
         return name.isEmpty() ? "an anonymous user" : name.substring(0, Math.min(name.length(), MAX_OPERATOR));
     }
 
-    /** Ends the live updates with the application, because a graceful shutdown waits for open requests. */
+    /** Returns live updates that complete at shutdown, because a graceful shutdown waits for open requests. */
     Flux<String> updates(PageReply reply) {
         return reply.stream().takeUntilOther(closing.asMono());
     }

@@ -24,7 +24,10 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
 
-/** Auto-configuration of the web page of the {@code locks} endpoint, and of the reporter that names this client. */
+/**
+ * Auto-configuration of the {@code locks} endpoint's web page, and of the reporter that identifies this client to
+ * operators.
+ */
 @AutoConfiguration(
         after = LocksEndpointAutoConfiguration.class,
         afterName = {
@@ -41,7 +44,7 @@ final class LocksPageAutoConfiguration {
     @ConditionalOnEnabled("management.endpoint.locks.report-client")
     @Nullable
     LockReporter lockReporter(ObjectProvider<LockBackend> store, Environment environment) {
-        LockBackend backend = store.getIfAvailable(); // missing on a database that holds no locks
+        LockBackend backend = store.getIfAvailable(); // null if the database does not support locks
         return backend == null
                 ? null
                 : LockReporter.create(backend, ClientInfo.ofThisProcess(applicationName(environment)));

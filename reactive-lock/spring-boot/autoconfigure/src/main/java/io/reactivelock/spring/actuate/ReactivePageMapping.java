@@ -122,7 +122,7 @@ final class ReactivePageMapping implements HandlerMapping, Ordered {
                     .map(token -> new Csrf(token.getHeaderName(), token.getToken()));
         }
 
-        /** Follows the rule of the actuator's own operations. */
+        /** Checks the role in the same way as Actuator's own operations. */
         static boolean hasRole(Principal principal, String role) {
             String authority = role.startsWith(ROLE_PREFIX) ? role : ROLE_PREFIX + role;
             return principal instanceof Authentication user

@@ -8,7 +8,7 @@ import org.springframework.boot.SpringBootVersion;
 import org.springframework.context.ApplicationContextInitializer;
 import org.springframework.context.ConfigurableApplicationContext;
 
-/** Check that stops the start on an unsupported Spring Boot, which would skip parts of this library in silence. */
+/** Fails startup on an unsupported Spring Boot version, which would silently skip parts of this library. */
 final class BootVersion implements ApplicationContextInitializer<ConfigurableApplicationContext> {
     private static final Pattern LINE = Pattern.compile("(\\d+)\\.(\\d+)");
 
@@ -19,7 +19,7 @@ final class BootVersion implements ApplicationContextInitializer<ConfigurableApp
         }
     }
 
-    /** A repackaged Boot 2 has no version, and passes. */
+    /** Accepts a null version, which a repackaged Boot 2 reports. */
     static void require(@Nullable String version) {
         Matcher line = LINE.matcher(String.valueOf(version));
         if (line.lookingAt() && !line.group(1).equals("4") && !line.group().equals("3.5")) {

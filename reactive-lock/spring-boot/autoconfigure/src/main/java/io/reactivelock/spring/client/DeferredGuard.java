@@ -6,8 +6,9 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import reactor.core.publisher.Mono;
 
 /**
- * An operator's access to the auto-configured guard. Requesting the guard's bean would make it count as used, and the
- * locked methods of an application without its schema would fail. Without a used guard, no resource has a fence.
+ * Gives {@code LockOperations} access to the auto-configured guard without requesting its bean. That would mark the
+ * guard as used, and locked methods would then fail in an application without the guard's schema. While the guard is
+ * unused, no resource has a fence.
  */
 record DeferredGuard(Mono<FencingGuard> ifUsed, FencingGuardOptions options) implements FencingGuard {
     @Override

@@ -12,7 +12,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.core.env.Environment;
 
-/** Auto-configuration of the start of the pools that the post-processors for JDBC and R2DBC have found. */
+/** Auto-configuration that initializes the pools found by the JDBC and R2DBC post-processors. */
 @AutoConfiguration(
         after = {JdbcGuardAutoConfiguration.class, FencingGuardAutoConfiguration.class},
         afterName = "io.reactivelock.spring.fenced.FencedAutoConfiguration")

@@ -16,19 +16,19 @@ import reactor.util.Loggers;
  * Properties of the fencing guard. {@code FencingGuardOptions} validates their ranges.
  *
  * @param lockTimeout Maximum time that a guarded transaction waits for a row lock. Must be less than the reply timeout.
- * @param idleInTransactionTimeout Idle time after which the server ends a guarded transaction and closes its
+ * @param idleInTransactionTimeout Idle time after which the server rolls back a guarded transaction and closes its
  *     connection.
  * @param replyTimeout Maximum time that the guard waits for a connection, and for the reply to each statement.
- * @param silenceLimit Time after which the guard closes the connection of a call under a lock that shows no sign of
- *     life. Set to 0 for no limit.
+ * @param silenceLimit Time without any activity on a connection after which the guard closes it during a call under a
+ *     lock. Set to 0 for no limit.
  * @param grants Maximum number of times that a fenced 'withLock' acquires the lock to get a token that the storage
  *     accepts.
  * @param initializeSchema When to create the guard's tables and routines. Defaults to
  *     'reactive-lock.initialize-schema'.
  * @param cleanupAge Age above which one instance deletes unused fences every day. Must exceed the longest time for which
  *     a lock is held. By default, no fences are deleted.
- * @param enforce Tables that reject writes that bypass the guard. Maps each table name to an SQL expression that
- *     computes a row's resource name.
+ * @param enforce Tables that reject writes that bypass the guard. Maps each table name to an SQL expression (not SpEL)
+ *     that computes a row's resource name.
  */
 @ConfigurationProperties("reactive-lock.fencing")
 record FencingGuardProperties(
@@ -64,10 +64,10 @@ record FencingGuardProperties(
         }
     }
 
-    /** Blames a table's property for a failure of its enforcement. */
+    /** Reports a failure to enforce a table as an invalid value of that table's property. */
     Mono<Void> enforcing(String table, Mono<Void> call) {
         return call.onErrorMap(
-                e -> e instanceof IllegalArgumentException || isOfThisTable(e),
+                e -> e instanceof IllegalArgumentException || isCausedByTable(e),
                 e -> PropertyRule.broken(
                         PREFIX + "enforce." + table,
                         enforce.getOrDefault(table, ""),
@@ -76,7 +76,7 @@ record FencingGuardProperties(
     }
 
     /** Returns whether the table or its expression caused the error, rather than the schema or the connection. */
-    private static boolean isOfThisTable(Throwable error) {
+    private static boolean isCausedByTable(Throwable error) {
         return error instanceof FencingGuardException failure
                 && failure.kind() == FencingGuardException.Kind.PERMANENT
                 && !SqlSchema.GUARD.isMissing(failure);

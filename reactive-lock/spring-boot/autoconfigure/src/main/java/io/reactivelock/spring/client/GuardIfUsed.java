@@ -47,21 +47,21 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
             if (beans.containsSingleton(GUARD)) {
                 return Mono.just(bean());
             }
-            return probe == null || hasNoSchema ? Mono.empty() : asked(probe);
+            return probe == null || hasNoSchema ? Mono.empty() : guardIfSchemaExists(probe);
         });
     }
 
-    private Mono<FencingGuard> asked(R2dbcFencingGuard guard) {
+    private Mono<FencingGuard> guardIfSchemaExists(R2dbcFencingGuard guard) {
         boolean isFinal = hasStarted;
         return SqlSchema.existsForGuard(guard)
-                .onErrorMap(FencingGuardException.class, GuardIfUsed::undecided)
+                .onErrorMap(FencingGuardException.class, GuardIfUsed::probeFailed)
                 .doOnNext(exists -> hasNoSchema = isFinal && !exists)
                 .filter(exists -> exists)
                 // Spring may have to create the bean, which can block.
                 .flatMap(exists -> Mono.fromCallable(this::bean).subscribeOn(Schedulers.boundedElastic()));
     }
 
-    private static FencingGuardException undecided(FencingGuardException failure) {
+    private static FencingGuardException probeFailed(FencingGuardException failure) {
         return new FencingGuardException(
                 failure.kind(),
                 "could not check whether the database has the fencing guard's schema, so the method was not"

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The guard of the primary {@link DataSource}. A database that no guard knows, such as H2 in a test, has none. */
+/** Holds the guard of the primary {@link DataSource}. An unsupported database, such as H2 in a test, has no guard. */
 final class GuardOfPool {
     private static final Logger LOG = Loggers.getLogger(GuardOfPool.class);
 
     private final @Nullable DataSource bean;
     private final @Nullable JdbcFencingGuard guard;
     private final @Nullable PoolFence fence;
-    private volatile @Nullable StartupException absence;
+    private volatile @Nullable StartupException unavailableReason;
     private volatile boolean hasDefaultRoute = true;
 
     private GuardOfPool(@Nullable DataSource bean, @Nullable JdbcFencingGuard guard, @Nullable PoolFence fence) {
@@ -32,28 +32,28 @@ final class GuardOfPool {
     }
 
     /** Makes Spring create the primary bean, and returns the guard of its database. */
-    static GuardOfPool mainOf(DataSourcePostProcessor sources) {
+    static GuardOfPool of(DataSourcePostProcessor sources) {
         DataSourcePostProcessor.Main main = sources.main().orElse(null);
         if (main != null) {
             return new GuardOfPool(main.bean(), main.guard(), main.fence());
         }
         GuardOfPool none = new GuardOfPool(null, null, null);
-        none.absence = new StartupException(
+        none.unavailableReason = new StartupException(
                 "None of the DataSource beans " + sources.names() + " is primary, so the guard has no database.",
                 "Mark the DataSource that your locked code writes to as @Primary.");
         return none;
     }
 
-    /** Asks for the product. An unreachable database counts as one with a guard. */
-    void identify() {
+    /** Checks whether the guard supports the database product. An unreachable database is assumed to be supported. */
+    void detectDatabase() {
         if (bean == null) {
             return;
         }
-        // The pool takes a question for the product for a statement, and rolls back at the close.
+        // The pool treats a metadata call as a statement, and would roll back when the connection is closed.
         DataSource pool = bean instanceof PoolProxy proxy ? (DataSource) proxy.getWrappedObject() : bean;
         try (Connection connection = PoolSetUp.commit(pool, bean.getConnection())) {
             if (!JdbcFencingGuard.supports(connection)) {
-                absence = new StartupException(
+                unavailableReason = new StartupException(
                         "The fencing guard requires PostgreSQL, MySQL or MariaDB, but the DataSource is for "
                                 + connection.getMetaData().getDatabaseProductName() + ".",
                         "Point spring.datasource.url at one of these databases, or remove fenced = TRUE and"
@@ -61,7 +61,7 @@ final class GuardOfPool {
             }
         } catch (SQLException e) {
             LOG.warn(
-                    "Could not ask the database whether it has a fencing guard: {}"
+                    "Could not check whether the fencing guard supports the database: {}"
                             + ". Check the server and spring.datasource.*",
                     e.getMessage());
         } catch (IllegalStateException noTarget) {
@@ -69,7 +69,10 @@ final class GuardOfPool {
         }
     }
 
-    /** Tells whether the guard's own calls reach a database. A router without a default has only its tenants. */
+    /**
+     * Returns false for a routing data source without a default target, through which the guard's own calls cannot
+     * reach a database.
+     */
     boolean hasDefaultRoute() {
         return hasDefaultRoute;
     }
@@ -79,14 +82,14 @@ final class GuardOfPool {
     JdbcFencingGuard guard() {
         boolean isOtherProduct =
                 fence != null && !fence.isWrapper() && fence.access().state() == PoolState.OTHER_PRODUCT;
-        return absence == null && !isOtherProduct ? guard : null;
+        return unavailableReason == null && !isOtherProduct ? guard : null;
     }
 
     /**
      * @throws StartupException if the database has no guard
      */
     JdbcFencingGuard requireGuard() {
-        StartupException reason = absence;
+        StartupException reason = unavailableReason;
         if (reason != null) {
             throw reason;
         }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 enum InitializeSchema {
     /** A migration tool or the database owner creates the schema. */
     NEVER,
-    /** Each start creates a missing schema and updates an old one. */
+    /** A missing schema is created, and an outdated one is updated, at each startup. */
     ALWAYS;
 
     /**

@@ -65,11 +65,12 @@ public final class JdbcLockAutoConfiguration {
             DataSource pool, JdbcLockProperties properties, ReactiveLockProperties all, MissingStore missing) {
         JdbcLockBackend created;
         try {
-            // The guard is built on the pool behind the proxy, and a grant advances only the fence of the same pool.
+            // Use the pool behind the proxy, as the guard does. Acquiring a lock also advances the fence only if both
+            // use the same pool.
             created = JdbcLockBackend.create(
                     pool instanceof PoolProxy proxy ? (DataSource) proxy.getWrappedObject() : pool);
         } catch (IllegalArgumentException | IllegalStateException e) {
-            missing.because(new StartupException(
+            missing.setReason(new StartupException(
                     "Unsupported database for locks: " + e.getMessage() + ".",
                     "Check spring.datasource.url, give a router a default target, or define a LockBackend bean. In tests"
                             + " and development, set reactive-lock.store=memory."));

@@ -14,9 +14,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * @param claimTime Time that a waiter has to claim a lock after a hand-off, from 10 ms to 1 minute.
  * @param replyTimeout Maximum time that a call waits for a connection, and again for its reply. Keep it below a third
  *     of the lease time.
- * @param polling Whether a client of MySQL or MariaDB polls for hand-offs, instead of sleeping in the server.
- * @param sessions Number of connections for acquires and releases, from 1 to 64. Defaults to 4 beside a HikariCP pool.
- *     Any other pool lends 1 by default, and must be enlarged by this number.
+ * @param polling Whether a MySQL or MariaDB client polls for hand-offs, instead of sleeping in the server.
+ * @param sessions Number of connections for acquires and releases, from 1 to 64. With HikariCP, they are opened outside
+ *     the pool, and the default is 4. With any other pool, they are borrowed permanently, so enlarge the pool by this
+ *     number; the default is 1.
  */
 @ConfigurationProperties("reactive-lock.jdbc")
 record JdbcLockProperties(

@@ -11,10 +11,10 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 /**
  * Properties of the locks in Kubernetes. A pod needs none of them.
  *
- * @param url Address of the API server, outside a pod. With it, no file of the pod is read.
- * @param namespace Namespace of the Leases. Defaults to that of the pod.
- * @param tokenFile File with the bearer token, which may rotate. Defaults to that of the pod's service account.
- * @param caFile File with the certificates that may sign the server's. Defaults to that of the pod.
+ * @param url Address of the API server, for use outside a pod. If set, the pod's service account files are not read.
+ * @param namespace Namespace of the Leases. Defaults to the pod's namespace.
+ * @param tokenFile File with the bearer token, which may rotate. Defaults to the pod's service account token.
+ * @param caFile File with the CA certificates that verify the API server. Defaults to the pod's CA file.
  * @param trustRecordAge Whether the timestamps of a Lease can prove that it has expired. If false, clock skew cannot end
  *     a lease early, but a new instance must watch an expired lock for a whole lease time.
  */

@@ -24,14 +24,15 @@ final class LockOperationsAutoConfiguration {
     private static final String IF_USED = "fencingGuardIfUsed";
 
     /**
-     * Returns null for a backend without a directory, and for a database that holds no locks. No condition can tell, because
-     * only the instance knows. An auto-configured guard is not requested, because its database may have none.
+     * Returns null if the backend cannot list its locks, or the database does not support locks. A condition cannot
+     * check that, because it requires the backend instance. The auto-configured guard's bean is not requested, because
+     * its database may have no guard.
      */
     @Bean
     @Lazy
     @ConditionalOnMissingBean
     @Nullable
-    @SuppressWarnings("unchecked") // the type of that bean
+    @SuppressWarnings("unchecked") // the bean is a Mono<FencingGuard>
     LockOperations lockOperations(
             ObjectProvider<LockBackend> store, ObjectProvider<FencingGuard> own, BeanFactory beans) {
         LockBackend backend = store.getIfAvailable();

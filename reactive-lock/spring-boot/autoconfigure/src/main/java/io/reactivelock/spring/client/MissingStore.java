@@ -16,8 +16,8 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import reactor.core.publisher.Mono;
 
 /**
- * The reason for which the application's database cannot hold locks, as with H2. It stops the start only if the
- * application uses locks, so that the dependency alone changes nothing.
+ * Records why the application's database, such as H2, cannot store locks. Startup fails only if the application uses
+ * locks, so that merely adding the dependency changes nothing.
  */
 final class MissingStore implements SmartInitializingSingleton {
     private final ConfigurableListableBeanFactory beans;
@@ -27,14 +27,14 @@ final class MissingStore implements SmartInitializingSingleton {
         this.beans = beans;
     }
 
-    void because(StartupException found) {
+    void setReason(StartupException found) {
         reason = found;
     }
 
     @Override
     public void afterSingletonsInstantiated() {
         if (LockUse.ofLocks(beans)) {
-            beans.getBeansOfType(LockBackend.class, false, false); // a lazy backend has not looked at its database yet
+            beans.getBeansOfType(LockBackend.class, false, false); // makes a lazy backend check its database
             StartupException found = reason;
             if (found != null) {
                 throw found;
@@ -42,14 +42,14 @@ final class MissingStore implements SmartInitializingSingleton {
         }
     }
 
-    /** Returns a backend whose calls fail with the reason and its remedy. */
+    /** Returns a backend whose calls fail with the reason and the suggested fix. */
     LockBackend backend() {
         FailureAnalysis analysis = Objects.requireNonNull(reason).analysis();
         return new RecordLockBackend(
-                new Absent(analysis.getDescription() + " " + analysis.getAction()), Consistency.LINEARIZABLE);
+                new FailingStore(analysis.getDescription() + " " + analysis.getAction()), Consistency.LINEARIZABLE);
     }
 
-    private record Absent(String reason) implements RecordStore {
+    private record FailingStore(String reason) implements RecordStore {
         @Override
         public Mono<LockRecord> read(String name) {
             return failure(name);

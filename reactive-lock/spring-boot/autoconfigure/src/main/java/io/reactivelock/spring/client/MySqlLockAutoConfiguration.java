@@ -41,7 +41,7 @@ import org.springframework.util.ClassUtils;
         })
 @ConditionalOnClass({MySqlLockBackend.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@Conditional({LocksRedisUrl.RedisIsNotChosen.class, MySqlLockAutoConfiguration.PostgresIsNotMeant.class})
+@Conditional({LocksRedisUrl.RedisIsNotChosen.class, MySqlLockAutoConfiguration.MySqlIsSelected.class})
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
 @EnableConfigurationProperties({MySqlLockProperties.class, ReactiveLockProperties.class})
@@ -64,7 +64,7 @@ public final class MySqlLockAutoConfiguration {
     }
 
     /** Condition that reads the URL, because the connection factory does not exist while conditions are evaluated. */
-    static final class PostgresIsNotMeant extends SpringBootCondition {
+    static final class MySqlIsSelected extends SpringBootCondition {
         private static final Pattern MYSQL_URL = Pattern.compile("r2dbcs?:([\\w-]+:)*(mysql|mariadb):");
 
         @Override

@@ -24,15 +24,15 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Auto-configuration that finds R2DBC repositories as Boot does without the starter. The starter brings Spring Data
- * Redis, and with two stores, Spring Data skips each repository that does not name its own. Redis has no reactive
- * repositories, so all of them belong to R2DBC.
+ * Redis, and with two stores, Spring Data skips each repository that is not explicitly assigned to one of them. Redis
+ * has no reactive repositories, so all of them belong to R2DBC.
  */
 @AutoConfiguration(
         afterName = {
             "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcAutoConfiguration",
             "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcDataAutoConfiguration"
         },
-        beforeName = {PlainRepositoriesAutoConfiguration.OF_BOOT_4, PlainRepositoriesAutoConfiguration.OF_BOOT_3})
+        beforeName = {PlainRepositoriesAutoConfiguration.BOOT_4_CLASS, PlainRepositoriesAutoConfiguration.BOOT_3_CLASS})
 @ConditionalOnClass(
         value = {R2dbcRepositoryFactoryBean.class, DatabaseClient.class},
         name = "org.springframework.data.redis.repository.support.RedisRepositoryFactory")
@@ -45,16 +45,16 @@ import org.springframework.util.ClassUtils;
 })
 @Import(PlainRepositoriesAutoConfiguration.Registrar.class)
 final class PlainRepositoriesAutoConfiguration {
-    static final String OF_BOOT_4 =
+    static final String BOOT_4_CLASS =
             "org.springframework.boot.data.r2dbc.autoconfigure.DataR2dbcRepositoriesAutoConfiguration";
-    static final String OF_BOOT_3 =
+    static final String BOOT_3_CLASS =
             "org.springframework.boot.autoconfigure.data.r2dbc.R2dbcRepositoriesAutoConfiguration";
 
     static final class BootFindsRepositories implements Condition {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return ClassUtils.isPresent(OF_BOOT_4, context.getClassLoader())
-                    || ClassUtils.isPresent(OF_BOOT_3, context.getClassLoader());
+            return ClassUtils.isPresent(BOOT_4_CLASS, context.getClassLoader())
+                    || ClassUtils.isPresent(BOOT_3_CLASS, context.getClassLoader());
         }
     }
 

@@ -40,7 +40,7 @@ final class ProfileRequests {
     }
 
     static LockProfiles profiles(ReactiveLockProperties properties, Environment environment) {
-        TermKeys.requireKnown(environment);
+        SettingKeys.requireKnown(environment);
         Terms defaults = properties.defaults();
         LockRequest common = new ProfileRequests(DEFAULTS, defaults, defaults).request();
         Map<String, LockRequest> profiles = new LinkedHashMap<>();
@@ -107,18 +107,18 @@ final class ProfileRequests {
     }
 
     /** Check for unknown keys in the defaults and profiles. A misspelt key would otherwise be silently ignored. */
-    static final class TermKeys {
+    static final class SettingKeys {
         static final List<String> ALL = List.of(
                 "lease-time", "wait-time", "max-hold", "hold-at-least", "renewal", "renewal-interval", "drift-margin");
 
         private static final Set<String> KNOWN =
-                ALL.stream().map(TermKeys::uniform).collect(Collectors.toSet());
+                ALL.stream().map(SettingKeys::normalise).collect(Collectors.toSet());
         private static final ResolvableType KEYS =
                 ResolvableType.forClassWithGenerics(Map.class, String.class, Object.class);
         private static final ResolvableType PROFILES =
                 ResolvableType.forClassWithGenerics(Map.class, ResolvableType.forClass(String.class), KEYS);
 
-        private TermKeys() {}
+        private SettingKeys() {}
 
         static void requireKnown(Environment environment) {
             Binder binder = Binder.get(environment);
@@ -131,7 +131,7 @@ final class ProfileRequests {
 
         private static void requireKnown(String prefix, Map<String, Object> keys) {
             keys.forEach((key, value) -> {
-                if (!KNOWN.contains(uniform(key))) {
+                if (!KNOWN.contains(normalise(key))) {
                     throw new InvalidConfigurationPropertyValueException(
                             prefix + key, value, "Unknown key. Use one of " + String.join(", ", ALL) + ".");
                 }
@@ -139,7 +139,7 @@ final class ProfileRequests {
         }
 
         /** Normalises a key as Boot does: {@code leaseTime}, {@code lease-time} and {@code LEASETIME} are equal. */
-        private static String uniform(String key) {
+        private static String normalise(String key) {
             return key.replaceAll("[^A-Za-z0-9]", "").toLowerCase(Locale.ROOT);
         }
     }

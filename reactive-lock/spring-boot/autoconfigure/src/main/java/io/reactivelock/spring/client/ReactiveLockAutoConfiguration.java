@@ -95,7 +95,10 @@ public final class ReactiveLockAutoConfiguration {
                 LockClient.create(store, options), customizers.orderedStream().toList());
     }
 
-    /** Instances with different stores do not exclude each other, and one added dependency can change the store. */
+    /**
+     * Logs which lock store is in use. Adding a dependency can change it, and instances with different stores do not
+     * exclude each other.
+     */
     private static void logStore(ConfigurableListableBeanFactory beans, LockBackend store) {
         for (String name : beans.getBeanNamesForType(LockBackend.class, false, false)) {
             if (store.equals(beans.getSingleton(name))) {
@@ -103,7 +106,7 @@ public final class ReactiveLockAutoConfiguration {
                         ? beans.getBeanDefinition(name).getDescription()
                         : null;
                 LOG.info(
-                        "The store of the locks is {} ({})",
+                        "The lock store is {} ({})",
                         description == null ? "the bean '" + name + "'" : description,
                         store.getClass().getSimpleName());
             }
@@ -117,8 +120,8 @@ public final class ReactiveLockAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static ServerVariables lockServerVariables() {
-        return new ServerVariables();
+    static TestServerVariableFilter lockServerVariables() {
+        return new TestServerVariableFilter();
     }
 
     @Bean

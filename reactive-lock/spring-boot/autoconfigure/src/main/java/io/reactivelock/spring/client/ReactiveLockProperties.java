@@ -13,8 +13,9 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
  * Properties of the locks. {@code LockClientOptions}, {@code LockRequest} and {@code RedisLockBackend} validate their
  * ranges.
  *
- * @param store Store of the locks. By default, the class path decides between the application's database and its
- *     Redis.
+ * @param store Lock store. Leave it unset to keep the locks in the application's SQL database, which is used if
+ *     'reactive-lock-jdbc', 'reactive-lock-postgresql' or 'reactive-lock-mysql' is on the class path. Otherwise, the
+ *     default is Redis.
  * @param keyPrefix Prefix of all Redis keys and channels: 1 to 64 letters, digits and '. _ : -'. Services with the same
  *     prefix share lock names.
  * @param initializeSchema When to create the tables and routines of the locks and the guard.

@@ -116,7 +116,7 @@ public final class RedisLockAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @Conditional({
         LocksRedisUrl.IsUnset.class,
-        RedisLockAutoConfiguration.BootKnowsRedis.class,
+        RedisLockAutoConfiguration.HasBootRedisSupport.class,
         RedisLockAutoConfiguration.HasRedis.class
     })
     @ConditionalOnClass(LettuceConnectionFactory.class)
@@ -142,7 +142,7 @@ public final class RedisLockAutoConfiguration {
         }
     }
 
-    static final class BootKnowsRedis implements Condition {
+    static final class HasBootRedisSupport implements Condition {
         @Override
         public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
             return RedisDetails.type(context.getClassLoader()).isPresent();
@@ -155,10 +155,10 @@ public final class RedisLockAutoConfiguration {
             super(ConfigurationPhase.REGISTER_BEAN);
         }
 
-        @ConditionalOnBean(type = RedisDetails.OF_BOOT_4)
+        @ConditionalOnBean(type = RedisDetails.BOOT_4_CLASS)
         static class Details {}
 
-        @ConditionalOnBean(type = RedisDetails.OF_BOOT_3)
+        @ConditionalOnBean(type = RedisDetails.BOOT_3_CLASS)
         static class DetailsOfBoot3 {}
 
         @ConditionalOnSingleCandidate(LettuceConnectionFactory.class)

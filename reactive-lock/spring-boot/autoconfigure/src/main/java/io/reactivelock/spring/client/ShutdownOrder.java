@@ -14,7 +14,8 @@ import org.springframework.scheduling.TaskScheduler;
 
 /**
  * Lets the context destroy its schedulers and executors before a lock client. A scheduler waits for its jobs when it is
- * destroyed, and their leases need the client's connections until then. No injection tells Spring about that. (C13)
+ * destroyed, and their leases need the client's connections until then. Spring cannot infer this dependency, because
+ * nothing is injected. (C13)
  */
 final class ShutdownOrder implements ApplicationListener<ContextClosedEvent> {
     private final ConfigurableListableBeanFactory beans;

@@ -105,7 +105,7 @@ final class StartUp {
             this.check = check;
         }
 
-        /** An application that takes no lock needs no schema for locks. */
+        /** Creates the check of the lock schema, which is skipped if the application takes no locks. */
         static <B extends LockBackend> SchemaCheck<B> ofLocks(ConfigurableListableBeanFactory beans, Class<B> type) {
             return new SchemaCheck<>(
                     beans, type, backend -> LockUse.ofLocks(beans) ? SqlSchema.requireForLocks(backend) : Mono.empty());

@@ -38,7 +38,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
      * The reason for a missing bean.
      *
      * @param description the end of a sentence
-     * @param action the remedy
+     * @param action the suggested fix
      */
     private record Reason(String description, String action) {}
 
@@ -104,7 +104,7 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
             return new Reason(
                     "reactive-lock.enabled is false.",
                     "Remove that property, or define the bean in the application. To test without Redis, use"
-                            + " @AutoConfigureReactiveLock of reactive-lock-spring-boot-test.");
+                            + " @AutoConfigureReactiveLock from reactive-lock-spring-boot-test.");
         }
         if (hasSeveral(LockBackend.class)) {
             return noPrimary(
@@ -116,11 +116,12 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
         return new Reason(
                 "no Redis address is configured.",
                 (isPresent(SPRING_DATA_REDIS)
-                                        && (isPresent(RedisDetails.OF_BOOT_4) || isPresent(RedisDetails.OF_BOOT_3))
+                                        && (isPresent(RedisDetails.BOOT_4_CLASS)
+                                                || isPresent(RedisDetails.BOOT_3_CLASS))
                                 ? "Boot's DataRedisAutoConfiguration was excluded or did not match. Enable it, or"
                                 : "Add the dependency org.springframework.boot:spring-boot-starter-data-redis-reactive, or")
                         + " set reactive-lock.redis.url=redis://HOST:6379, or define a bean of type "
-                        + LockBackend.class.getName() + ". In a sliced test, add @AutoConfigureReactiveLock of"
+                        + LockBackend.class.getName() + ". In a sliced test, add @AutoConfigureReactiveLock from"
                         + " reactive-lock-spring-boot-test.");
     }
 

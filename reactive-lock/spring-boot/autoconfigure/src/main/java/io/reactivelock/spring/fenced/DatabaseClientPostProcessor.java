@@ -30,12 +30,12 @@ import reactor.core.publisher.Mono;
  * exception translator that could be extended instead.
  */
 final class DatabaseClientPostProcessor implements BeanPostProcessor {
-    private static final FenceErrors ERRORS = new FenceErrors(DatabaseClientPostProcessor::state);
+    private static final FenceErrors ERRORS = new FenceErrors(DatabaseClientPostProcessor::sqlState);
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {
-        return bean instanceof DatabaseClient client && !(bean instanceof RefusalAwareClient)
-                ? new RefusalAwareClient(client)
+        return bean instanceof DatabaseClient client && !(bean instanceof TranslatingClient)
+                ? new TranslatingClient(client)
                 : bean;
     }
 
@@ -45,11 +45,11 @@ final class DatabaseClientPostProcessor implements BeanPostProcessor {
      * @return the specific exception, or the given error if there is none
      */
     private static Throwable translate(Throwable error) {
-        String state = state(error);
-        if (state == null) {
+        String sqlState = sqlState(error);
+        if (sqlState == null) {
             return error;
         }
-        return switch (state) {
+        return switch (sqlState) {
             case "FG001" -> ERRORS.ofUser("statement", Stage.OPEN, cause(error));
             case "FG005" -> new UnfencedWriteException(String.valueOf(error.getMessage()), error);
             // lock_not_available: use the same exception as Spring's JDBC support
@@ -63,7 +63,7 @@ final class DatabaseClientPostProcessor implements BeanPostProcessor {
         return error instanceof DataAccessException && cause != null ? cause : error;
     }
 
-    private static @Nullable String state(Throwable error) {
+    private static @Nullable String sqlState(Throwable error) {
         if (error instanceof UnfencedWriteException
                 || error instanceof CannotAcquireLockException
                 || !(cause(error) instanceof R2dbcException answer)) {
@@ -78,7 +78,7 @@ final class DatabaseClientPostProcessor implements BeanPostProcessor {
      *
      * @param client the delegate
      */
-    record RefusalAwareClient(DatabaseClient client) implements DatabaseClient {
+    record TranslatingClient(DatabaseClient client) implements DatabaseClient {
         @Override
         public ConnectionFactory getConnectionFactory() {
             return client.getConnectionFactory();
@@ -86,18 +86,18 @@ final class DatabaseClientPostProcessor implements BeanPostProcessor {
 
         @Override
         public GenericExecuteSpec sql(String sql) {
-            return aware(client.sql(sql));
+            return translateErrors(client.sql(sql));
         }
 
         @Override
         public GenericExecuteSpec sql(Supplier<String> sqlSupplier) {
-            return aware(client.sql(sqlSupplier));
+            return translateErrors(client.sql(sqlSupplier));
         }
 
         /** Wraps each result, because statement errors arrive through it, before Spring translates them. */
-        private static GenericExecuteSpec aware(GenericExecuteSpec spec) {
+        private static GenericExecuteSpec translateErrors(GenericExecuteSpec spec) {
             return spec.filter((statement, next) -> Flux.from(next.execute(statement))
-                    .<RefusalAwareResult>map(RefusalAwareResult::new)
+                    .<TranslatingResult>map(TranslatingResult::new)
                     .onErrorMap(DatabaseClientPostProcessor::translate));
         }
 
@@ -117,33 +117,33 @@ final class DatabaseClientPostProcessor implements BeanPostProcessor {
      *
      * @param result the driver's result
      */
-    private record RefusalAwareResult(Result result) implements Result {
+    private record TranslatingResult(Result result) implements Result {
         @Override
         public Publisher<Long> getRowsUpdated() {
-            return aware(result.getRowsUpdated());
+            return translateErrors(result.getRowsUpdated());
         }
 
         @Override
         public <T> Publisher<T> map(BiFunction<Row, RowMetadata, ? extends T> mappingFunction) {
-            return aware(result.map(mappingFunction));
+            return translateErrors(result.map(mappingFunction));
         }
 
         @Override
         public <T> Publisher<T> map(Function<? super Readable, ? extends T> mappingFunction) {
-            return aware(result.map(mappingFunction));
+            return translateErrors(result.map(mappingFunction));
         }
 
         @Override
         public Result filter(Predicate<Segment> filter) {
-            return new RefusalAwareResult(result.filter(filter));
+            return new TranslatingResult(result.filter(filter));
         }
 
         @Override
         public <T> Publisher<T> flatMap(Function<Segment, ? extends Publisher<? extends T>> mappingFunction) {
-            return aware(result.flatMap(mappingFunction));
+            return translateErrors(result.flatMap(mappingFunction));
         }
 
-        private static <T> Publisher<T> aware(Publisher<T> answer) {
+        private static <T> Publisher<T> translateErrors(Publisher<T> answer) {
             return Flux.from(answer).onErrorMap(DatabaseClientPostProcessor::translate);
         }
     }

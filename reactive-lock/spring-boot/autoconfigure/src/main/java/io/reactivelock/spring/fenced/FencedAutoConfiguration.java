@@ -24,8 +24,9 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.transaction.ReactiveTransactionManager;
 
 /**
- * Auto-configuration of the check of all writes under a fenced lock, of {@code @Fenced} repositories, of the check at the
- * start of a transaction ({@code reactive-lock.fencing.transactions}), and of the exceptions for rejected writes.
+ * Auto-configuration of fencing on R2DBC: fenced connection factories, {@code @Fenced} repositories, the token check at
+ * the start of a transaction ({@code reactive-lock.fencing.transactions}), and exception translation for rejected
+ * writes.
  */
 @AutoConfiguration(
         afterName = {

@@ -64,7 +64,7 @@ final class FencedTransactionManager extends R2dbcTransactionManager {
         Mono<Void> begin = super.doBegin(synchronizationManager, transaction, definition)
                 .onErrorMap(
                         CannotCreateTransactionException.class,
-                        e -> e.getCause() instanceof FencingException refusal ? refusal : e);
+                        e -> e.getCause() instanceof FencingException rejection ? rejection : e);
         return Mono.create(sink -> {
             AtomicBoolean cancelled = new AtomicBoolean();
             sink.onCancel(() -> cancelled.set(true));

@@ -64,7 +64,7 @@ record ResourceExpression(String text, Value value, String method) {
 
     Collection<String> names(Object root, Map<String, @Nullable Object> variables) {
         SimpleEvaluationContext context = SimpleEvaluationContext.forPropertyAccessors(
-                        new MapKeys(), DataBindingPropertyAccessor.forReadOnlyAccess())
+                        new MapPropertyAccessor(), DataBindingPropertyAccessor.forReadOnlyAccess())
                 .withInstanceMethods()
                 .build();
         variables.forEach(context::setVariable);
@@ -88,7 +88,7 @@ record ResourceExpression(String text, Value value, String method) {
                 ? Arrays.asList(array)
                 : value instanceof Collection<?> collection ? collection : null;
         if (several == null) {
-            throw noName(value);
+            throw invalidResult(value);
         }
         return several.stream().map(this::name).toList();
     }
@@ -97,10 +97,10 @@ record ResourceExpression(String text, Value value, String method) {
         if (value instanceof String name) {
             return name;
         }
-        throw noName(value);
+        throw invalidResult(value);
     }
 
-    private IllegalStateException noName(@Nullable Object value) {
+    private IllegalStateException invalidResult(@Nullable Object value) {
         return new IllegalStateException(
                 "@Fenced on " + method + ": \"" + text + "\" must return a String or a collection of Strings, but was "
                         + (value == null ? null : value.getClass().getName()));
@@ -114,14 +114,14 @@ record ResourceExpression(String text, Value value, String method) {
      */
     private record Template(List<Expression> parts, Map<String, Expression> variables) implements Value {
         private static final Pattern VARIABLE = Pattern.compile("#(\\w+)");
-        private static final Set<String> ALWAYS_THERE = Set.of("root", "this");
+        private static final Set<String> BUILT_IN_VARIABLES = Set.of("root", "this");
 
         static Template parse(String text) {
             Expression whole = PARSER.parseExpression(text, ParserContext.TEMPLATE_EXPRESSION);
             Map<String, Expression> variables = VARIABLE.matcher(text)
                     .results()
                     .map(match -> match.group(1))
-                    .filter(name -> !ALWAYS_THERE.contains(name))
+                    .filter(name -> !BUILT_IN_VARIABLES.contains(name))
                     .distinct()
                     .collect(Collectors.toMap(name -> name, PARSER::parseExpression));
             return new Template(

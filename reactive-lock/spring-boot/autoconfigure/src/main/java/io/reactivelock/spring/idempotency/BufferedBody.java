@@ -21,17 +21,17 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The body of an idempotent request. An earlier filter may have parsed a form or its parts, as Spring Security's CSRF
- * filter does. The bytes are then gone, and the parsed content identifies the request.
+ * The buffered body of an idempotent request. An earlier filter, such as Spring Security's CSRF filter, may already
+ * have consumed the body as form or multipart data. The request's fingerprint then uses the parsed content.
  */
 final class BufferedBody {
     private static final byte[] NONE = {};
 
-    /** The limit of RFC 2046. It also bounds the cost of the search. */
-    private static final int LONGEST_BOUNDARY = 70;
+    /** The maximum length according to RFC 2046. It also limits the cost of searching for the boundary. */
+    private static final int MAX_BOUNDARY_LENGTH = 70;
 
-    /** Spring's parser recurses for each part of one buffer, so the parts arrive in small buffers. */
-    private static final int SLICE = 2048;
+    /** Multipart content is emitted in small buffers, because Spring's parser recurses for each part in a buffer. */
+    private static final int SLICE_SIZE = 2048;
 
     private final byte[] bytes;
     private final MediaType type;
@@ -50,10 +50,10 @@ final class BufferedBody {
         int expected = (int) Math.min(limit, Math.max(0, headers.getContentLength()));
         MediaType type = contentType(headers);
         boolean isForm = type.getType().equals("multipart") || MediaType.APPLICATION_FORM_URLENCODED.includes(type);
-        return LimitedBytes.read(exchange.getRequest().getBody(), expected, limit, ticket::resize)
-                .onErrorReturn(e -> isForm && e instanceof IllegalStateException, NONE) // a second reader
+        return BoundedBodyReader.read(exchange.getRequest().getBody(), expected, limit, ticket::resize)
+                .onErrorReturn(e -> isForm && e instanceof IllegalStateException, NONE) // already consumed
                 .flatMap(bytes -> bytes.length == 0 && isForm
-                        ? LimitedBytes.read(parsed(exchange), 0, limit, ticket::resize)
+                        ? BoundedBodyReader.read(serialiseParsedContent(exchange), 0, limit, ticket::resize)
                                 .map(fields -> new BufferedBody(NONE, type, () -> fields))
                         : Mono.just(new BufferedBody(bytes, type, () -> withoutBoundary(bytes, type))))
                 .switchIfEmpty(Mono.error(() -> Problem.requestTooLarge(options)))
@@ -66,7 +66,7 @@ final class BufferedBody {
 
     /** Emits the bytes, for each subscriber. */
     Flux<DataBuffer> content() {
-        int slice = type.getType().equals("multipart") ? SLICE : Math.max(1, bytes.length);
+        int slice = type.getType().equals("multipart") ? SLICE_SIZE : Math.max(1, bytes.length);
         return Flux.range(0, (bytes.length + slice - 1) / slice)
                 .map(i -> ByteBuffer.wrap(bytes, i * slice, Math.min(slice, bytes.length - i * slice)))
                 .map(DefaultDataBufferFactory.sharedInstance::wrap);
@@ -86,38 +86,44 @@ final class BufferedBody {
         }
     }
 
-    /** Clients choose a new boundary for each retry. Lengths replace it, so that different parts stay different. */
+    /**
+     * Removes the multipart boundary, because clients choose a new one for each retry. Each part gets a length prefix
+     * instead, so that different bodies keep different fingerprints.
+     */
     private static byte[] withoutBoundary(byte[] bytes, MediaType type) {
         String boundary = String.valueOf(type.getParameters().getOrDefault("boundary", ""))
                 .replace("\"", "");
-        if (!type.getType().equals("multipart") || boundary.isEmpty() || boundary.length() > LONGEST_BOUNDARY) {
+        if (!type.getType().equals("multipart") || boundary.isEmpty() || boundary.length() > MAX_BOUNDARY_LENGTH) {
             return bytes;
         }
         StringBuilder parts = new StringBuilder();
         Pattern.compile("\r\n--" + boundary, Pattern.LITERAL)
                 .splitAsStream("\r\n" + new String(bytes, ISO_8859_1))
-                .forEach(part -> parts.append(delimited(part)));
+                .forEach(part -> parts.append(lengthPrefixed(part)));
         return parts.toString().getBytes(ISO_8859_1);
     }
 
-    /** Describes the cached form or parts. The handler gets the cached error of a malformed one, and reports it. */
-    private static Flux<DataBuffer> parsed(ServerWebExchange exchange) {
+    /**
+     * Serialises the cached form or multipart data. Parse errors are ignored here, because they are cached too, and the
+     * handler reports them.
+     */
+    private static Flux<DataBuffer> serialiseParsedContent(ServerWebExchange exchange) {
         Flux<DataBuffer> fields = exchange.getFormData()
                 .onErrorComplete()
                 .flatMapIterable(Map::entrySet)
                 .concatMap(field -> Flux.range(0, field.getValue().size())
-                        .map(i -> text(delimited(field.getKey())
-                                + delimited("" + field.getValue().get(i)))));
+                        .map(i -> text(lengthPrefixed(field.getKey())
+                                + lengthPrefixed("" + field.getValue().get(i)))));
         Flux<DataBuffer> parts = exchange.getMultipartData()
                 .onErrorComplete()
                 .flatMapIterable(Map::values)
                 .concatMapIterable(sameName -> sameName)
-                .concatMap(BufferedBody::described);
+                .concatMap(BufferedBody::serialise);
         return fields.concatWith(parts);
     }
 
-    /** Each part ends with its length, so the description has only one reading. */
-    private static Flux<DataBuffer> described(Part part) {
+    /** Serialises a part. The trailing lengths make the encoding unambiguous. */
+    private static Flux<DataBuffer> serialise(Part part) {
         long[] length = {0};
         String headers = part.headers().toString();
         return part.content()
@@ -125,7 +131,7 @@ final class BufferedBody {
                 .concatWith(Mono.fromSupplier(() -> text(headers + ":" + headers.length() + ":" + length[0])));
     }
 
-    private static String delimited(String text) {
+    private static String lengthPrefixed(String text) {
         return text.length() + ":" + text;
     }
 

@@ -25,7 +25,7 @@ final class HeldResponse extends AbstractServerHttpResponse {
     private final IdempotencyOptions options;
     private final WatchedHeaders headers;
 
-    /** Outlives the write, because an exception handler can swallow the error of a half-written body. */
+    /** The body, or the error of writing it. The error is kept, because an exception handler could swallow it. */
     private volatile Mono<byte[]> body = Mono.just(new byte[0]);
 
     /** Starts with the status and the headers that earlier filters have set. */
@@ -42,8 +42,9 @@ final class HeldResponse extends AbstractServerHttpResponse {
     }
 
     /**
-     * Spring clears the content headers before it looks for an {@code @ExceptionHandler}. No other sign of an exception
-     * reaches a filter from all kinds of handlers, because an exception handler need not return a result.
+     * Headers that detect an exception in the handler: Spring clears the content headers before it looks for an
+     * {@code @ExceptionHandler}. A filter has no other signal that works for all kinds of handlers, because an
+     * exception handler need not return a result.
      */
     @SuppressWarnings("serial") // never serialised
     private static final class WatchedHeaders extends HttpHeaders {
@@ -56,7 +57,7 @@ final class HeldResponse extends AbstractServerHttpResponse {
         }
     }
 
-    /** Tells whether this is the response to an exception of the handler. */
+    /** Returns whether the handler threw an exception before this response was produced. */
     boolean followsException() {
         return headers.wereCleared;
     }
@@ -78,7 +79,7 @@ final class HeldResponse extends AbstractServerHttpResponse {
     /** Runs the {@code beforeCommit} actions of a handler that has failed, and emits its headers. */
     Mono<Response> abandon() {
         return Mono.defer(this::setComplete)
-                .onErrorComplete() // the handler's error counts
+                .onErrorComplete() // the handler's error takes precedence
                 .then(Mono.fromSupplier(() -> new Response(500, headers(this), new byte[0])));
     }
 
@@ -86,7 +87,7 @@ final class HeldResponse extends AbstractServerHttpResponse {
     @Override
     protected Mono<Void> writeWithInternal(Publisher<? extends DataBuffer> content) {
         body = Mono.error(() -> new IllegalStateException("the handler ended before the end of its response"));
-        return LimitedBytes.read(content, options.maxResponseBody())
+        return BoundedBodyReader.read(content, options.maxResponseBody())
                 .doOnSuccess(this::hold)
                 .doOnError(failure -> body = Mono.error(failure))
                 .then();
@@ -105,7 +106,7 @@ final class HeldResponse extends AbstractServerHttpResponse {
     @SuppressWarnings("TypeParameterUnusedInFormals") // Spring's signature
     public <T> T getNativeResponse() {
         throw new IllegalStateException(
-                "an idempotent request has no native response, because no byte may leave before the commit");
+                "an idempotent request has no native response, because nothing may be sent before the commit");
     }
 
     // The filter copies the status, headers and cookies to the server's response after the commit.

@@ -36,7 +36,7 @@ public final class IdempotencyAutoConfiguration {
     @ConditionalOnClass(DispatcherHandler.class)
     @ImportRuntimeHints(Hints.class)
     static class WebFlux {
-        /** The name cannot clash with an application's own filter for this header. */
+        /** The bean name is prefixed, so that it does not clash with an application's own idempotency filter. */
         @Bean
         IdempotencyFilter reactiveLockIdempotencyFilter(ApplicationContext beans, IdempotencyProperties properties) {
             return new IdempotencyFilter(beans, properties);
@@ -65,7 +65,9 @@ public final class IdempotencyAutoConfiguration {
 
         @Override
         public void registerHints(RuntimeHints hints, @Nullable ClassLoader loader) {
-            IdempotencyFilter.NEEDED.keySet().forEach(type -> hints.reflection().registerTypeIfPresent(loader, type));
+            IdempotencyFilter.REQUIRED_CLASSES
+                    .keySet()
+                    .forEach(type -> hints.reflection().registerTypeIfPresent(loader, type));
             hints.reflection().registerTypeIfPresent(loader, IdempotentRequestProcessor.POOL);
             hints.reflection().registerTypeIfPresent(loader, PrincipalCaller.AUTHENTICATION);
             hints.reflection().registerTypeIfPresent(loader, CONNECTION, MemberCategory.INVOKE_PUBLIC_METHODS);

@@ -34,7 +34,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
     private static final Logger LOG = Loggers.getLogger(IdempotencyFilter.class);
 
     /** The optional classes that {@link IdempotentRequestProcessor} needs, with their artifacts. */
-    static final Map<String, String> NEEDED = Map.of(
+    static final Map<String, String> REQUIRED_CLASSES = Map.of(
             "io.reactivelock.idempotency.IdempotencyOptions", "io.reactivelock:fencing-guard-idempotency",
             "io.reactivelock.fencing.r2dbc.tools.Once", "io.reactivelock:fencing-guard",
             "org.springframework.r2dbc.connection.ConnectionHolder", "spring-boot-starter-data-r2dbc");
@@ -49,7 +49,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
             List<PathPattern> paths,
             List<PathPattern> annotated,
             List<HandlerMapping> mappings,
-            IdempotentRequestProcessor requests) {}
+            IdempotentRequestProcessor processor) {}
 
     IdempotencyFilter(ApplicationContext beans, IdempotencyProperties properties) {
         this.beans = beans;
@@ -71,7 +71,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
         if (paths.isEmpty() && annotated.isEmpty()) {
             return;
         }
-        NEEDED.forEach((type, artifact) -> {
+        REQUIRED_CLASSES.forEach((type, artifact) -> {
             if (!ClassUtils.isPresent(type, beans.getClassLoader())) {
                 throw new IllegalStateException("idempotent requests need the dependency " + artifact);
             }
@@ -121,7 +121,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
             boolean isRejected =
                     HttpStatus.FORBIDDEN.equals(exchange.getResponse().getStatusCode()); // by CORS
             return (isListed || isAnnotated) && !isRejected
-                    ? selected.requests().handle(exchange, chain)
+                    ? selected.processor().handle(exchange, chain)
                     : chain.filter(exchange);
         });
     }
@@ -141,7 +141,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
                 .concatMap(mapping -> mapping.getHandler(exchange))
                 .next()
                 .map(IdempotentHandlers::isIdempotent)
-                .onErrorStop() // G11
+                .onErrorStop() // disables a subscriber's onErrorContinue (G11)
                 .onErrorComplete(ResponseStatusException.class)
                 .defaultIfEmpty(false)
                 .doOnNext(found -> {
@@ -154,7 +154,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
     public void start() {
         Selection selected = selection;
         if (selected != null) {
-            sweep = selected.requests().sweep().subscribe();
+            sweep = selected.processor().sweep().subscribe();
         }
     }
 

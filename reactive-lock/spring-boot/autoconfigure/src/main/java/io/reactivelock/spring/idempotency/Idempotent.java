@@ -18,9 +18,10 @@ import java.lang.annotation.Target;
  * }
  * }</pre>
  *
- * <p>The handler runs in one transaction, which repositories, {@code DatabaseClient} and {@code @Transactional}
- * methods join. It has the isolation level of the first such method, or else that of the database. The response leaves
- * after the commit. An exception rolls back. A client that disconnects does not cancel the handler.
+ * <p>The handler runs in one transaction, which repositories, {@code DatabaseClient} and {@code @Transactional} methods
+ * join. The transaction has the isolation level of the first such method, or else the database's default. The response
+ * is sent after the commit. An exception rolls the transaction back. A client that disconnects does not cancel the
+ * handler.
  *
  * <p>Startup fails if the annotation would have no effect, or if the handler is also {@code @Locked}.
  */

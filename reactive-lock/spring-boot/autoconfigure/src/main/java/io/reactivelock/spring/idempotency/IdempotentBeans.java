@@ -14,7 +14,7 @@ import org.springframework.core.annotation.MergedAnnotations;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/** The search for {@link Idempotent} in all beans, so that startup can reject an annotation without effect. */
+/** Finds {@link Idempotent} on all beans, so that startup can reject an annotation that has no effect. */
 final class IdempotentBeans {
     private IdempotentBeans() {}
 

@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 
-/** One request with a key, from the start of its transaction to its response. */
+/** Runs one request with an idempotency key, from the start of its transaction to its response. */
 final class IdempotentExchange {
     private final IdempotentRequestProcessor.Setup setup;
     private final Attempt attempt;
@@ -51,9 +51,9 @@ final class IdempotentExchange {
         this.chain = chain;
     }
 
-    /** Emits the response after the end of the transaction, or the error of the handler. */
+    /** Emits the response once the transaction has completed, or fails with the handler's error. */
     Mono<Response> run(Intake.Ticket ticket) {
-        // Stopped work cancels the call, which then interrupts a running statement.
+        // Stopping the handler cancels the guard's call, which interrupts any running statement.
         Mono<String> stored = Mono.firstWithSignal(
                         stopped.asMono(), setup.once().serve(attempt.operation(), this::work))
                 .singleOptional()
@@ -65,7 +65,7 @@ final class IdempotentExchange {
                         failure -> Problem.rolledBack("A deferred constraint has failed at the commit.", failure));
         return Mono.deferContextual(context -> setup.intake()
                         .serve(attempt, ticket, stored, Schedulers.parallel()::schedule)
-                        // A cancel also means that the lock of an earlier filter is released or lost. (R8)
+                        // Cancellation means that an earlier filter's lock was released or lost. (R8)
                         .doOnCancel(() -> Lease.current(context).ifPresent(lease -> stop(lockEnded()))))
                 .doOnNext(response -> {
                     if (attempt.hasCommitted()) {
@@ -79,7 +79,7 @@ final class IdempotentExchange {
         return new CancellationException("the lock around the request has ended");
     }
 
-    /** Gives the error handling the headers that the handler has set before its exception. */
+    /** Copies the headers that the handler set before it failed to the real response, for the error handlers. */
     private Mono<Void> passHeaders() {
         return hasAnswered || original.isCommitted()
                 ? Mono.empty()
@@ -108,7 +108,7 @@ final class IdempotentExchange {
         Mono<RuntimeException> reason = stop.asMono()
                 .timeout(setup.options().timeLimit(), Mono.fromSupplier(() -> Problem.timeLimit(setup.options())))
                 .doOnNext(stop::tryEmitValue);
-        // Stopped work never ends, so it cannot commit.
+        // A stopped handler's result never completes, so its transaction cannot commit.
         return opened.run(result)
                 .timeout(reason, stop.asMono().doOnNext(stopped::tryEmitError).then(Mono.never()));
     }

@@ -16,7 +16,7 @@ import org.springframework.web.reactive.result.method.RequestMappingInfo;
 import org.springframework.web.reactive.result.method.RequestMappingInfoHandlerMapping;
 import org.springframework.web.util.pattern.PathPattern;
 
-/** The search for handler methods with {@link Idempotent}, and its checks at startup. */
+/** Finds and validates the {@link Idempotent} handler methods at startup. */
 final class IdempotentHandlers {
     private IdempotentHandlers() {}
 

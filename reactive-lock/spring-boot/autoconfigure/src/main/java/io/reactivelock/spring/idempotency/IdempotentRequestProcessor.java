@@ -37,7 +37,10 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The handling of selected requests, and the deletion of their keys. Loaded only if the application selects any. */
+/**
+ * Processes the requests that {@link IdempotencyFilter} selects, and deletes expired keys. Loaded only if the
+ * application has idempotent paths or handlers.
+ */
 final class IdempotentRequestProcessor {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.idempotency.KeyedRequests");
 
@@ -50,7 +53,8 @@ final class IdempotentRequestProcessor {
 
     /**
      * @param transactionGuard the guard if {@code reactive-lock.fencing.transactions} is on, otherwise null
-     * @param onUnseenJoin gets the path of a request that a transaction has joined past the {@link JoiningManager}
+     * @param onUntrackedJoin receives the request path when a transaction joins without going through the
+     *     {@link JoiningManager}
      */
     record Setup(
             IdempotencyOptions options,
@@ -59,7 +63,7 @@ final class IdempotentRequestProcessor {
             Intake intake,
             ServerCodecConfigurer codecs,
             @Nullable R2dbcFencingGuard transactionGuard,
-            Consumer<String> onUnseenJoin) {}
+            Consumer<String> onUntrackedJoin) {}
 
     IdempotentRequestProcessor(ApplicationContext beans, IdempotencyProperties properties) {
         this.options = PropertyOptions.of(properties)
@@ -67,7 +71,7 @@ final class IdempotentRequestProcessor {
                 .observer(FencingGuardObserver.all(beans.getBeanProvider(FencingGuardObserver.class)
                         .orderedStream()
                         .toArray(FencingGuardObserver[]::new)));
-        // With the guard's bean, startup rejects another database and verifies the schema.
+        // Requesting the guard bean makes startup verify the database product and the schema.
         R2dbcFencingGuard guard = beans.getBean(R2dbcFencingGuard.class);
         boolean checks = beans.getEnvironment()
                 .getProperty("reactive-lock.fencing.transactions", "")
@@ -88,12 +92,15 @@ final class IdempotentRequestProcessor {
                 intake,
                 beans.getBean(ServerCodecConfigurer.class),
                 checks ? guard : null,
-                this::warnOfUnseenJoin);
+                this::warnOfUntrackedJoin);
         this.caller = beans.getBeanProvider(IdempotencyCaller.class).getIfAvailable(PrincipalCaller::new);
     }
 
-    /** Spring ignores the definition of a joining transaction, and its final methods show it to no subclass. */
-    private void warnOfUnseenJoin(String path) {
+    /**
+     * Warns once that an isolation level cannot be applied. Spring ignores the definition of a participating
+     * transaction, and a subclass cannot read it, because the transaction manager's methods are final.
+     */
+    private void warnOfUntrackedJoin(String path) {
         if (hasWarned.compareAndSet(false, true)) {
             LOG.warn(
                     "The idempotent request to {} uses a transaction manager that was injected by its class or by a"
@@ -136,7 +143,7 @@ final class IdempotentRequestProcessor {
                 .onErrorResume(
                         Problem.class, problem -> Mono.just(setup.intake().refuse(problem)))
                 .flatMap(response -> send(exchange.getResponse(), response))
-                .onErrorStop(); // G11
+                .onErrorStop(); // disables a subscriber's onErrorContinue (G11)
     }
 
     private Mono<Attempt> attempt(ServerWebExchange exchange, String key, BufferedBody body) {

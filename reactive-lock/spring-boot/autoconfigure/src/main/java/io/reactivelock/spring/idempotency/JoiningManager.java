@@ -12,8 +12,9 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Transaction manager that shows an idempotent request the definition of each transaction. Spring ignores the
- * definition of one that joins another, and offers no hook for it. Outside such a request, this manager only delegates.
+ * Transaction manager decorator that passes each transaction definition to the current idempotent request. Spring
+ * ignores the definition of a participating transaction, and has no hook to read it. Outside an idempotent request,
+ * this manager only delegates.
  */
 final class JoiningManager implements ReactiveTransactionManager {
     private static final Object DEPTH = new Object();
@@ -21,7 +22,7 @@ final class JoiningManager implements ReactiveTransactionManager {
     private final ReactiveTransactionManager manager;
     private final int ownDepth;
 
-    /** @param ownDepth 1 if the caller counts its own transaction with {@link #deeper}, otherwise 0 */
+    /** @param ownDepth 1 if the caller counts its own transaction with {@link #incrementDepth}, otherwise 0 */
     JoiningManager(ReactiveTransactionManager manager, int ownDepth) {
         this.ownDepth = ownDepth;
         this.manager = manager instanceof JoiningManager same ? same.manager : manager;
@@ -35,7 +36,7 @@ final class JoiningManager implements ReactiveTransactionManager {
                 () -> manager.getReactiveTransaction(definition));
     }
 
-    static Context deeper(Context context) {
+    static Context incrementDepth(Context context) {
         return context.hasKey(Joins.class) ? context.put(DEPTH, depth(context) + 1) : context;
     }
 

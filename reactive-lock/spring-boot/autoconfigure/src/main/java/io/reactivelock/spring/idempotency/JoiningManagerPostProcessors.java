@@ -24,13 +24,16 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Post-processors that put a {@link JoiningManager} in front of the application's managers. These beans stay as they
- * are, because applications inject them by their class, and no proxy can override their final methods.
+ * Post-processors that put a {@link JoiningManager} in front of the application's transaction managers. The manager
+ * beans are not replaced, because applications inject them by class, and a proxy cannot override their final methods.
  */
 final class JoiningManagerPostProcessors {
     private JoiningManagerPostProcessors() {}
 
-    /** Serves {@code @Transactional}, with any qualifier. It must exist before the first advisor. */
+    /**
+     * Decorates the manager of each {@code @Transactional} method, whatever its qualifier. This post-processor must be
+     * registered before the first advisor is created.
+     */
     static final class ForAnnotations implements BeanPostProcessor, PriorityOrdered {
         private final ApplicationContext beans;
 
@@ -53,7 +56,7 @@ final class JoiningManagerPostProcessors {
             joining.setTransactionAttributeSource(original.getTransactionAttributeSource());
             joining.setTransactionManager(original.getTransactionManager());
             joining.setBeanFactory(beans.getAutowireCapableBeanFactory());
-            if ((Object) joining instanceof ApplicationEventPublisherAware aware) { // not in the first Spring 7
+            if ((Object) joining instanceof ApplicationEventPublisherAware aware) { // not in early Spring 7
                 aware.setApplicationEventPublisher(beans);
             }
             return joining;
@@ -69,7 +72,7 @@ final class JoiningManagerPostProcessors {
             return manager instanceof ReactiveTransactionManager reactive ? new JoiningManager(reactive, 1) : manager;
         }
 
-        /** Counts the transactions around a method's work, because an inner one has no level of its own. */
+        /** Tracks the nesting depth of transactional methods, because an inner one inherits its isolation level. */
         @Override
         protected @Nullable Object invokeWithinTransaction(
                 Method method, @Nullable Class<?> target, InvocationCallback invocation) throws Throwable {
@@ -82,13 +85,16 @@ final class JoiningManagerPostProcessors {
                 return result;
             }
             if (result instanceof Mono<?> one) {
-                return one.contextWrite(JoiningManager::deeper);
+                return one.contextWrite(JoiningManager::incrementDepth);
             }
-            return result instanceof Flux<?> many ? many.contextWrite(JoiningManager::deeper) : result;
+            return result instanceof Flux<?> many ? many.contextWrite(JoiningManager::incrementDepth) : result;
         }
     }
 
-    /** Serves each {@code TransactionalOperator} on the only or primary manager, if any request is idempotent. */
+    /**
+     * Decorates the only or primary manager for {@code TransactionalOperator}, if the application has idempotent paths
+     * or handlers.
+     */
     static final class ForOperators implements BeanFactoryPostProcessor {
         private static final String NAME = "reactiveLockJoiningTransactionManager";
 
@@ -103,7 +109,7 @@ final class JoiningManagerPostProcessors {
                 if (beans.containsBeanDefinition(name)
                         && (all.size() == 1 || beans.getBeanDefinition(name).isPrimary())) {
                     beans.getBeanDefinition(name).setPrimary(false);
-                    // so that this manager still wins an injection by its class
+                    // Keep this manager the preferred candidate for injection by class.
                     all.stream()
                             .filter(other -> !other.equals(name) && beans.containsBeanDefinition(other))
                             .forEach(other -> beans.getBeanDefinition(other).setFallback(true));

@@ -12,53 +12,53 @@ import org.springframework.transaction.TransactionDefinition;
 import reactor.core.publisher.Mono;
 
 /**
- * The application's transactions inside that of a request. Each would have its own isolation level without the key.
- * Thread-safe. (R12)
+ * Tracks the application transactions that participate in an idempotent request's transaction. Without an idempotency
+ * key, each of them would have its own isolation level, so the request's transaction has to adapt. Thread-safe. (R12)
  *
  * <pre>
- * a part begins, and the request has    the request's transaction
- * ------------------------------------  ---------------------------------------------------------------
- * no effect and no other part           begins again, for another level or after a failed part
- * otherwise, a level that is enough     stays
- * otherwise                             rolls back, and the client gets the rule
+ * when a participant begins                    the request's transaction
+ * -------------------------------------------  ------------------------------------------------------------
+ * no writes, row locks or other participants   restarts if the level differs or an earlier participant failed
+ * otherwise, if the current level suffices     continues
+ * otherwise                                    rolls back, and the error response explains why
  * </pre>
  */
 final class ParticipatingTransactions {
     private final Function<Isolation, Mono<Void>> restart;
     private final Consumer<Problem> stop;
     private final Function<String, StatementKind> kinds;
-    private final Mono<Isolation> ofSession;
-    private final WriteTracker effects = new WriteTracker();
-    private final Set<Part> running = new HashSet<>();
+    private final Mono<Isolation> sessionLevel;
+    private final WriteTracker writeTracker = new WriteTracker();
+    private final Set<Participant> running = new HashSet<>();
     private Isolation level = Isolation.SESSION;
     private Mono<Void> ready = Mono.empty();
     private boolean isRestarting;
-    private boolean hasFailedPart;
+    private boolean hasFailedParticipant;
 
-    /** @param stop ends the request, so that no exception handler can hide the problem */
+    /** @param stop aborts the request, so that no exception handler can hide the problem */
     ParticipatingTransactions(
             Function<Isolation, Mono<Void>> restart,
-            Mono<Isolation> ofSession,
+            Mono<Isolation> sessionLevel,
             Consumer<Problem> stop,
             Function<String, StatementKind> kinds) {
         this.restart = restart;
         this.stop = stop;
         this.kinds = kinds;
-        this.ofSession = ofSession.cache();
+        this.sessionLevel = sessionLevel.cache();
     }
 
-    /** One transaction of the application. */
-    final class Part {
-        private final long start = effects.position();
+    /** An application transaction that participates in the request's transaction. */
+    final class Participant {
+        private final long start = writeTracker.position();
         private final boolean isReadOnly;
         private final Mono<Void> begin;
 
-        private Part(boolean isReadOnly, Mono<Void> begin) {
+        private Participant(boolean isReadOnly, Mono<Void> begin) {
             this.isReadOnly = isReadOnly;
             this.begin = begin;
         }
 
-        /** Completes when the transaction has the level of this part. Never ends if the request must stop. */
+        /** Completes once the required isolation level applies. Never completes if the request is aborted. */
         Mono<Void> begin() {
             return begin.onErrorResume(error -> {
                 stop.accept(error instanceof Problem problem ? problem : Problem.ofDatabase(error));
@@ -66,42 +66,42 @@ final class ParticipatingTransactions {
             });
         }
 
-        boolean hasEffects() {
-            return effects.existSince(start, isReadOnly);
+        boolean mayHaveWritten() {
+            return writeTracker.hasStatementsSince(start, isReadOnly);
         }
 
-        /** Returns whether no other part is running. */
+        /** Marks this participant as finished, and returns whether it was the last one running. */
         boolean end(boolean hasFailed) {
             synchronized (ParticipatingTransactions.this) {
-                hasFailedPart |= hasFailed && !isReadOnly;
+                hasFailedParticipant |= hasFailed && !isReadOnly;
                 running.remove(this);
                 return running.isEmpty();
             }
         }
     }
 
-    /** @param isInner whether another part encloses this one, so that Spring ignores its level without a key too */
-    synchronized Part add(TransactionDefinition definition, boolean isInner) {
+    /** @param isInner whether it runs inside another participant, where Spring always ignores its isolation level */
+    synchronized Participant add(TransactionDefinition definition, boolean isInner) {
         if (definition.getPropagationBehavior() == TransactionDefinition.PROPAGATION_SUPPORTS) {
-            return new Part(definition.isReadOnly(), ready); // it would have no transaction
+            return new Participant(definition.isReadOnly(), ready); // SUPPORTS starts no transaction
         }
         Isolation wanted = isInner && !running.isEmpty() ? level : level(definition);
         Mono<Void> begin = ready;
-        if (running.isEmpty() && !isRestarting && !effects.existSince(0, false)) {
-            if (wanted != level || hasFailedPart) {
+        if (running.isEmpty() && !isRestarting && !writeTracker.hasStatementsSince(0, false)) {
+            if (wanted != level || hasFailedParticipant) {
                 begin = restart(wanted);
             }
         } else if (wanted != level && (wanted != Isolation.SESSION || running.isEmpty())) {
             begin = ready.then(require(level, wanted));
         }
-        Part part = new Part(definition.isReadOnly(), begin);
-        running.add(part);
-        return part;
+        Participant participant = new Participant(definition.isReadOnly(), begin);
+        running.add(participant);
+        return participant;
     }
 
     private Mono<Void> restart(Isolation wanted) {
         level = wanted;
-        hasFailedPart = false;
+        hasFailedParticipant = false;
         isRestarting = true;
         ready = restart.apply(wanted).doOnSuccess(done -> restarted()).cache();
         return ready;
@@ -112,16 +112,16 @@ final class ParticipatingTransactions {
     }
 
     private Mono<Void> require(Isolation current, Isolation wanted) {
-        return Mono.zip(known(current), known(wanted))
+        return Mono.zip(resolve(current), resolve(wanted))
                 .filter(levels -> levels.getT1().compareTo(levels.getT2()) < 0)
-                .flatMap(levels -> Mono.error(tooLate(levels.getT2())));
+                .flatMap(levels -> Mono.error(isolationConflict(levels.getT2())));
     }
 
-    private Mono<Isolation> known(Isolation value) {
-        return value == Isolation.SESSION ? ofSession : Mono.just(value);
+    private Mono<Isolation> resolve(Isolation value) {
+        return value == Isolation.SESSION ? sessionLevel : Mono.just(value);
     }
 
-    private static Problem tooLate(Isolation wanted) {
+    private static Problem isolationConflict(Isolation wanted) {
         return Problem.misuse("A transaction needs the isolation level " + wanted + ", but the request has already"
                 + " written or begun another transaction. Declare the level on the handler's first transaction."
                 + " The request was rolled back.");
@@ -137,33 +137,36 @@ final class ParticipatingTransactions {
         };
     }
 
-    /** Notes a statement before it can be sent, and returns the object to use. */
-    Statement note(String sql, Statement statement) {
+    /** Records a statement before it can be executed, and returns the statement to use in its place. */
+    Statement track(String sql, Statement statement) {
         StatementKind kind = kinds.apply(sql);
         if (kind == StatementKind.READ) {
             return statement;
         }
-        Statement noted = effects.add(sql, kind, statement);
+        Statement tracked = writeTracker.add(sql, kind, statement);
         requireNoRestart();
-        return noted;
+        return tracked;
     }
 
-    void noteSavepoint() {
-        effects.add(false);
-        requireNoRestart();
-    }
-
-    /** Notes a batch, or the driver's own connection. */
-    void noteUnseen() {
-        effects.addUnseen();
+    void trackSavepoint() {
+        writeTracker.add(false);
         requireNoRestart();
     }
 
-    /** A restart would drop a concurrent write. The effect is noted first, so either side sees the other. */
+    /** Records access to a batch or the unwrapped connection, whose statements cannot be tracked. */
+    void assumeWrites() {
+        writeTracker.assumeWrites();
+        requireNoRestart();
+    }
+
+    /**
+     * Aborts the request if its transaction is restarting, which would discard a concurrent write. Callers record the
+     * write first, so either the restart sees the write, or the write sees the restart.
+     */
     private void requireNoRestart() {
         Problem problem;
         synchronized (this) {
-            problem = isRestarting ? tooLate(level) : null;
+            problem = isRestarting ? isolationConflict(level) : null;
         }
         if (problem != null) {
             stop.accept(problem);

@@ -20,11 +20,14 @@ final class PrincipalCaller implements IdempotencyCaller {
         return exchange.getPrincipal().map(this::stableName);
     }
 
-    /** Spring Security falls back on {@code toString()}. With a new name for each request, each retry would run. */
+    /**
+     * Rejects a name that comes from {@code Object.toString()}, which Spring Security uses as a fallback. Such a name
+     * differs for each request, so every retry would run the handler again.
+     */
     private String stableName(Principal principal) {
         String name = Objects.toString(principal.getName(), "");
         if (isIdentity(name, principal) || (hasSecurity && Security.isIdentity(name, principal))) {
-            throw Problem.misuse("The name of the principal is the identity of an object, but must be the same for"
+            throw Problem.misuse("The principal's name comes from Object.toString(), but must be the same for"
                     + " each retry. Give the principal a name, or define an IdempotencyCaller bean.");
         }
         return name;

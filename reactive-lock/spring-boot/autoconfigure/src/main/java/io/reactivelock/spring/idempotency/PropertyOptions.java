@@ -6,7 +6,10 @@ import org.springframework.boot.context.properties.source.InvalidConfigurationPr
 import org.springframework.util.StringUtils;
 import org.springframework.util.unit.DataSize;
 
-/** The translation of the properties into options. The properties must load without the optional module. */
+/**
+ * Converts the properties to options. It is a separate class, because the properties must load without the optional
+ * idempotency module.
+ */
 final class PropertyOptions {
     private IdempotencyOptions options = IdempotencyOptions.defaults();
 
@@ -43,7 +46,7 @@ final class PropertyOptions {
         }
     }
 
-    /** Saturates, so that a size beyond an int breaks the range instead of wrapping into it. */
+    /** Clamps the size to an int, so that a huge value fails validation instead of overflowing to a valid one. */
     private static int bytes(DataSize size) {
         return (int) Math.max(Integer.MIN_VALUE, Math.min(Integer.MAX_VALUE, size.toBytes()));
     }

@@ -13,30 +13,31 @@ import org.springframework.r2dbc.connection.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
 
 /**
- * Spring's handle on the connection of an idempotent request.
+ * The {@link ConnectionHolder} of an idempotent request.
  *
- * <p>The handle stays bound after the handler's end, and then rejects every statement. Work that escaped a cancel would
- * otherwise commit without its key: on a new connection, or on this one after its return to the pool.
+ * <p>It stays bound after the handler has finished, and then rejects every statement. Work that keeps running after a
+ * cancellation would otherwise commit without its idempotency key: on a new connection, or on this one after it has
+ * returned to the pool.
  */
 final class RequestConnection extends ConnectionHolder {
-    private static final Set<String> ENDINGS =
+    private static final Set<String> TRANSACTION_CONTROL_METHODS =
             Set.of("beginTransaction", "commitTransaction", "rollbackTransaction", "setAutoCommit", "close");
 
-    private final Connection lent;
+    private final Connection delegate;
     private final Connection guarded;
     private final Map<Object, Boolean> rollbackOnlyAtSavepoints = new ConcurrentHashMap<>();
-    private final ParticipatingTransactions parts;
+    private final ParticipatingTransactions participants;
     private final AtomicInteger expectedJoins = new AtomicInteger();
-    private final Runnable onUnseenJoin;
+    private final Runnable onUntrackedJoin;
     private volatile boolean isRollbackOnly;
     private volatile boolean hasEnded;
 
-    /** @param onUnseenJoin runs when a manager joins without {@link #expectJoin} */
-    RequestConnection(Connection lent, ParticipatingTransactions parts, Runnable onUnseenJoin) {
-        super(lent, true);
-        this.onUnseenJoin = onUnseenJoin;
-        this.lent = lent;
-        this.parts = parts;
+    /** @param onUntrackedJoin runs when a manager joins without {@link #expectJoin} */
+    RequestConnection(Connection delegate, ParticipatingTransactions participants, Runnable onUntrackedJoin) {
+        super(delegate, true);
+        this.onUntrackedJoin = onUntrackedJoin;
+        this.delegate = delegate;
+        this.participants = participants;
         this.guarded = (Connection) Proxy.newProxyInstance(
                 Connection.class.getClassLoader(), new Class<?>[] {Connection.class, Wrapped.class}, this::invoke);
         setSynchronizedWithTransaction(true);
@@ -52,11 +53,11 @@ final class RequestConnection extends ConnectionHolder {
         expectedJoins.incrementAndGet();
     }
 
-    /** A manager asks once for each transaction that it begins. */
+    /** Detects joins: a transaction manager calls this method once for each transaction that it begins. */
     @Override
     protected boolean isTransactionActive() {
         if (expectedJoins.getAndUpdate(count -> Math.max(0, count - 1)) == 0) {
-            onUnseenJoin.run();
+            onUntrackedJoin.run();
         }
         return super.isTransactionActive();
     }
@@ -71,7 +72,7 @@ final class RequestConnection extends ConnectionHolder {
         return isRollbackOnly;
     }
 
-    /** Ends the handler's access. */
+    /** Revokes the handler's access to the connection. */
     @Override
     public void unbound() {
         hasEnded = true;
@@ -88,18 +89,18 @@ final class RequestConnection extends ConnectionHolder {
             case "hashCode" -> hashCode();
             case "toString" -> "connection of an idempotent request";
             case "unwrap" -> {
-                parts.noteUnseen();
-                yield arguments == null ? lent : unwrap((Class<?>) arguments[0]);
+                participants.assumeWrites();
+                yield arguments == null ? delegate : unwrap((Class<?>) arguments[0]);
             }
             default -> forward(method, arguments);
         };
     }
 
     private @Nullable Object unwrap(Class<?> type) {
-        if (type.isInstance(lent)) {
-            return lent;
+        if (type.isInstance(delegate)) {
+            return delegate;
         }
-        return lent instanceof Wrapped<?> wrapper ? wrapper.unwrap(type) : null;
+        return delegate instanceof Wrapped<?> wrapper ? wrapper.unwrap(type) : null;
     }
 
     private @Nullable Object forward(Method method, Object[] arguments) throws Throwable {
@@ -108,11 +109,13 @@ final class RequestConnection extends ConnectionHolder {
             throw new IllegalTransactionStateException("the transaction of the idempotent request has ended; run"
                     + " statements in the handler's own chain, or without the Reactor Context of the request");
         }
-        if (ENDINGS.contains(name)) {
+        if (TRANSACTION_CONTROL_METHODS.contains(name)) {
             throw new IllegalTransactionStateException(
-                    name + "() would separate an idempotent request from its key; the filter ends the transaction");
+                    name + "() is not allowed in an idempotent request, because its writes and its key must commit"
+                            + " together; the filter ends the transaction");
         }
-        // Spring keeps the mark of a failure inside NESTED, although the rollback has undone that failure.
+        // Restore the rollback-only flag with the savepoint. Spring leaves it set after a failure inside NESTED,
+        // although the rollback has undone that failure.
         if (name.equals("createSavepoint")) {
             rollbackOnlyAtSavepoints.put(arguments[0], isRollbackOnly);
         } else if (name.equals("rollbackTransactionToSavepoint")) {
@@ -120,13 +123,13 @@ final class RequestConnection extends ConnectionHolder {
         }
         if (name.equals("createStatement")) {
             String sql = (String) arguments[0];
-            return parts.note(sql, lent.createStatement(sql));
+            return participants.track(sql, delegate.createStatement(sql));
         }
         if (name.equals("createBatch")) {
-            parts.noteUnseen();
+            participants.assumeWrites();
         } else if (name.equals("createSavepoint")) {
-            parts.noteSavepoint();
+            participants.trackSavepoint();
         }
-        return WriteTracker.call(lent, method, arguments);
+        return WriteTracker.call(delegate, method, arguments);
     }
 }

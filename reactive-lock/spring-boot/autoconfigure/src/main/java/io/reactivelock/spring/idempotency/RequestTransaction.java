@@ -43,44 +43,45 @@ import reactor.util.context.Context;
 /**
  * Spring's view of the transaction that the guard has opened for a request.
  *
- * <p>The guard begins and ends the transaction, because Spring's manager sets no idle timeout, misses a transaction
- * that MySQL has ended, and lets a statement cross its rollback. This class does the rest of a manager's job: it binds
- * the connection, honours rollback-only, and calls the synchronizations.
+ * <p>The guard begins and ends the transaction, because Spring's manager sets no idle timeout, does not notice when
+ * MySQL ends a transaction, and lets a statement race with the rollback. This class does the rest of a manager's job:
+ * it binds the connection, honours rollback-only, and calls the synchronizations.
  */
 final class RequestTransaction {
     private static final Logger LOG = Loggers.getLogger(RequestTransaction.class);
 
-    /** {@code OutsideTransactionLockClient} chooses its remedy by this name. */
+    /** {@code OutsideTransactionLockClient} matches this transaction name to choose the advice in its error. */
     private static final String NAME = "idempotent request";
 
-    private static final Set<Integer> APART = Set.of(
+    private static final Set<Integer> NON_PARTICIPATING = Set.of(
             TransactionDefinition.PROPAGATION_REQUIRES_NEW,
             TransactionDefinition.PROPAGATION_NOT_SUPPORTED,
             TransactionDefinition.PROPAGATION_NEVER);
 
-    /** Runs the deferred checks now, and keeps them deferred for the rest of the transaction. */
+    /** Checks the deferred constraints now, but keeps them deferred for the rest of the transaction. */
     private static final String CHECK_DEFERRED = "SAVEPOINT reactive_lock_deferred; SET CONSTRAINTS ALL IMMEDIATE;"
             + " ROLLBACK TO reactive_lock_deferred; RELEASE reactive_lock_deferred";
 
     private final ConnectionFactory pool;
     private final boolean isMySql;
     private final @Nullable R2dbcFencingGuard guard;
-    private final ParticipatingTransactions parts;
+    private final ParticipatingTransactions participants;
     private final Map<ReactiveTransaction, Joined> joined = new ConcurrentHashMap<>();
     private final Connection connection;
-    private final RequestConnection handle;
+    private final RequestConnection holder;
     private final Context context = newContext();
     private final TransactionSynchronizationManager resources =
             new TransactionSynchronizationManager(context.get(TransactionContext.class));
 
     /** Whether the database may have deferred constraints. */
-    private volatile boolean mayDefer;
+    private volatile boolean mayHaveDeferredConstraints;
 
     /** Whether the callbacks before the commit have run. */
     private volatile boolean isPrepared;
 
-    /** @param synchronizations their number at the start of the part */
-    private record Joined(ParticipatingTransactions.Part part, boolean hasSavepoint, int synchronizations) {}
+    /** @param synchronizations the number of registered synchronizations when the participant began */
+    private record Joined(
+            ParticipatingTransactions.Participant participant, boolean hasSavepoint, int synchronizations) {}
 
     RequestTransaction(
             IdempotentRequestProcessor.Setup setup,
@@ -92,12 +93,12 @@ final class RequestTransaction {
         this.isMySql = R2dbcPool.isMySql(pool);
         this.guard = setup.transactionGuard();
         this.connection = connection;
-        this.parts = new ParticipatingTransactions(
+        this.participants = new ParticipatingTransactions(
                 level -> restart(transaction, level), transaction.levelOfSession(), stop, transaction::kindOf);
-        this.mayDefer = !isMySql;
-        this.handle = new RequestConnection(
-                connection, parts, () -> setup.onUnseenJoin().accept(path));
-        resources.bindResource(pool, handle);
+        this.mayHaveDeferredConstraints = !isMySql;
+        this.holder = new RequestConnection(
+                connection, participants, () -> setup.onUntrackedJoin().accept(path));
+        resources.bindResource(pool, holder);
         resources.setActualTransactionActive(true);
         resources.setCurrentTransactionName(NAME);
         resources.initSynchronization();
@@ -109,42 +110,49 @@ final class RequestTransaction {
                 .apply(Context.empty());
     }
 
-    /** Runs the work in this transaction. Any end of the work also ends its access to the connection. */
+    /** Runs the work in this transaction. The work loses access to the connection when it ends or is cancelled. */
     <T> Mono<T> run(Mono<T> work) {
-        return work.doOnTerminate(handle::unbound)
-                .doOnCancel(handle::unbound)
+        return work.doOnTerminate(holder::unbound)
+                .doOnCancel(holder::unbound)
                 .contextWrite(context.put(Joins.class, new Joins()))
-                .onErrorResume(RequestTransaction::isOfDriver, this::unlessLost);
+                .onErrorResume(RequestTransaction::isDriverError, this::detectLostConnection);
     }
 
-    private static boolean isOfDriver(Throwable failure) {
+    private static boolean isDriverError(Throwable failure) {
         return failure instanceof R2dbcException
                 || (failure instanceof DataAccessException && failure.getCause() instanceof R2dbcException);
     }
 
     /**
-     * Reports a lost connection as an unavailable database, so that the client retries. (R3) Only a round trip tells,
-     * because the server's last error can arrive before the close. An aborted transaction accepts an empty statement.
+     * Reports a lost connection as an unavailable database, so that the client retries. (R3) Detecting it takes a round
+     * trip, because the server's last error can arrive before the connection closes. The probe is an empty statement,
+     * which even an aborted transaction accepts.
      */
-    private <T> Mono<T> unlessLost(Throwable failure) {
+    private <T> Mono<T> detectLostConnection(Throwable failure) {
         return run("/* after an error of an idempotent request */")
                 .onErrorMap(lost -> Problem.unavailable(failure))
                 .then(Mono.error(failure));
     }
 
-    /** Asks for deferred constraints in the same round trip, which can save that of their check. */
+    /**
+     * Restarts the transaction at the given isolation level. The same round trip finds out whether the database has
+     * deferrable constraints, which can save the round trip that checks them.
+     */
     private Mono<Void> restart(RestartableTransaction transaction, Isolation level) {
-        Flux<Boolean> ask = Flux.defer(() -> connection
+        Flux<Boolean> probe = Flux.defer(() -> connection
                         .createStatement("SELECT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgdeferrable)")
                         .execute())
                 .concatMap(result -> result.map(row -> Boolean.TRUE.equals(row.get(0))))
-                .onErrorReturn(true) // an aborted transaction
-                .doOnNext(exist -> mayDefer = exist);
-        return Mono.when(mayDefer ? ask : Mono.empty(), transaction.restart(level))
+                .onErrorReturn(true) // the transaction is aborted
+                .doOnNext(exist -> mayHaveDeferredConstraints = exist);
+        return Mono.when(mayHaveDeferredConstraints ? probe : Mono.empty(), transaction.restart(level))
                 .then(checkLease());
     }
 
-    /** Checks the token of the current lease, if each transaction must. MySQL's enforced tables read the variable. */
+    /**
+     * Checks the current lease's token if {@code reactive-lock.fencing.transactions} is on. On MySQL, it first sets the
+     * variable that the triggers of enforced tables read.
+     */
     Mono<Void> checkLease() {
         return Mono.deferContextual(
                 current -> guard == null || Lease.current(current).isEmpty()
@@ -153,9 +161,9 @@ final class RequestTransaction {
                                 .then(guard.check(connection)));
     }
 
-    /** Gives each transaction that joins this one the outcome that it would have alone, where that is possible. */
+    /** Makes each participating transaction behave as it would outside an idempotent request, where possible. */
     final class Joins {
-        /** @param isInner whether the transaction is known to run inside another one of the application */
+        /** @param isInner whether the transaction is known to run inside another application transaction */
         Mono<ReactiveTransaction> begin(
                 ReactiveTransactionManager manager, TransactionDefinition definition, boolean isInner) {
             int propagation = definition.getPropagationBehavior();
@@ -163,22 +171,23 @@ final class RequestTransaction {
             if (isSuspended() || !uses(manager)) {
                 return manager.getReactiveTransaction(definition);
             }
-            handle.expectJoin();
-            if (handle.isVoid() || APART.contains(propagation)) {
+            holder.expectJoin();
+            if (holder.isVoid() || NON_PARTICIPATING.contains(propagation)) {
                 return manager.getReactiveTransaction(definition);
             }
-            ParticipatingTransactions.Part part = parts.add(definition, isInner);
-            Joined state = new Joined(part, isNested, synchronizations().size());
-            return part.begin()
+            ParticipatingTransactions.Participant participant = participants.add(definition, isInner);
+            Joined state = new Joined(participant, isNested, synchronizations().size());
+            return participant
+                    .begin()
                     .then(manager.getReactiveTransaction(definition))
                     .doOnNext(transaction -> joined.put(transaction, state))
-                    .doOnError(failure -> part.end(false));
+                    .doOnError(failure -> participant.end(false));
         }
 
         private boolean uses(ReactiveTransactionManager manager) {
-            return manager instanceof R2dbcTransactionManager ofPool
-                    && ofPool.getConnectionFactory() != null
-                    && handle.equals(resources.getResource(ofPool.getConnectionFactory()));
+            return manager instanceof R2dbcTransactionManager r2dbc
+                    && r2dbc.getConnectionFactory() != null
+                    && holder.equals(resources.getResource(r2dbc.getConnectionFactory()));
         }
 
         Mono<Void> commit(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
@@ -186,29 +195,32 @@ final class RequestTransaction {
                 return rollBack(manager, transaction);
             }
             Joined state = joined.remove(transaction);
-            boolean isToCheck = state != null
-                    && state.part().end(false)
-                    && mayDefer
-                    && state.part().hasEffects();
-            return manager.commit(transaction).then(isToCheck ? checkDeferred() : Mono.empty());
+            boolean needsConstraintCheck = state != null
+                    && state.participant().end(false)
+                    && mayHaveDeferredConstraints
+                    && state.participant().mayHaveWritten();
+            return manager.commit(transaction).then(needsConstraintCheck ? checkDeferred() : Mono.empty());
         }
 
-        /** Spring would doom the whole request, even for a read-only stream that its reader has cancelled. */
+        /**
+         * Rolls back only if there is something to undo. Spring would mark the whole request as rollback-only, even for
+         * a read-only stream that its subscriber has cancelled.
+         */
         Mono<Void> rollBack(ReactiveTransactionManager manager, ReactiveTransaction transaction) {
             Joined state = joined.remove(transaction);
             if (state == null) {
                 return manager.rollback(transaction);
             }
-            state.part().end(true);
+            state.participant().end(true);
             boolean hasNothingToUndo = !state.hasSavepoint()
-                    && !state.part().hasEffects()
+                    && !state.participant().mayHaveWritten()
                     && synchronizations().size() == state.synchronizations();
             return hasNothingToUndo ? Mono.empty() : manager.rollback(transaction);
         }
 
         private Mono<Void> checkDeferred() {
             return run(CHECK_DEFERRED)
-                    .doOnError(failure -> handle.setRollbackOnly())
+                    .doOnError(failure -> holder.setRollbackOnly())
                     .onErrorMap(
                             R2dbcException.class,
                             e -> ConnectionFactoryUtils.convertR2dbcException("R2DBC commit", null, e));
@@ -221,18 +233,18 @@ final class RequestTransaction {
                 .then();
     }
 
-    /** Runs the callbacks before the commit. Fails if a part of the work has demanded a rollback. */
+    /** Runs the before-commit callbacks. Fails if the transaction is marked as rollback-only. */
     Mono<Void> prepare() {
-        return Mono.defer(this::requireIntact)
+        return Mono.defer(this::requireCommittable)
                 .thenMany(Flux.defer(() -> Flux.fromIterable(synchronizations())))
                 .concatMap(synchronization -> synchronization.beforeCommit(false))
-                .then(Mono.defer(this::requireIntact))
-                .then(each(TransactionSynchronization::beforeCompletion))
+                .then(Mono.defer(this::requireCommittable))
+                .then(invokeSynchronizations(TransactionSynchronization::beforeCompletion))
                 .then(Mono.fromRunnable(() -> isPrepared = true));
     }
 
-    private Mono<Void> requireIntact() {
-        if (handle.isRollbackOnly()) {
+    private Mono<Void> requireCommittable() {
+        if (holder.isRollbackOnly()) {
             return Mono.error(Problem.rolledBack(
                     "A @Transactional method failed or was cancelled after a write, but the handler reported success."
                             + " To continue after such a failure, give the method the propagation NESTED.",
@@ -245,7 +257,7 @@ final class RequestTransaction {
     }
 
     /**
-     * Tells the synchronizations the outcome. Their errors are only logged, because they cannot change it.
+     * Notifies the synchronizations of the outcome. Their errors are only logged, because they cannot change it.
      *
      * @param failure the error of the transaction, or null after its commit
      */
@@ -254,9 +266,12 @@ final class RequestTransaction {
             return Mono.empty();
         }
         int status = status(failure);
-        Mono<Void> before = isPrepared ? Mono.empty() : each(TransactionSynchronization::beforeCompletion);
-        Mono<Void> after = (status == STATUS_COMMITTED ? each(TransactionSynchronization::afterCommit) : Mono.empty())
-                .then(each(synchronization -> synchronization.afterCompletion(status)));
+        Mono<Void> before =
+                isPrepared ? Mono.empty() : invokeSynchronizations(TransactionSynchronization::beforeCompletion);
+        Mono<Void> after = (status == STATUS_COMMITTED
+                        ? invokeSynchronizations(TransactionSynchronization::afterCommit)
+                        : Mono.empty())
+                .then(invokeSynchronizations(synchronization -> synchronization.afterCompletion(status)));
         // Callbacks get a scope of their own, so that their statements borrow a connection and return it.
         TransactionalOperator scope = TransactionalOperator.create(
                 new R2dbcTransactionManager(pool),
@@ -276,7 +291,7 @@ final class RequestTransaction {
                 : STATUS_ROLLED_BACK;
     }
 
-    private Mono<Void> each(Function<TransactionSynchronization, Mono<Void>> callback) {
+    private Mono<Void> invokeSynchronizations(Function<TransactionSynchronization, Mono<Void>> callback) {
         return Flux.defer(() -> Flux.fromIterable(synchronizations()))
                 .concatMap(synchronization -> Mono.defer(() -> callback.apply(synchronization))
                         .doOnError(e -> LOG.error("A transaction callback of an idempotent request failed", e))
@@ -290,6 +305,6 @@ final class RequestTransaction {
     }
 
     private boolean isSuspended() {
-        return !handle.equals(resources.getResource(pool)) || !resources.isSynchronizationActive();
+        return !holder.equals(resources.getResource(pool)) || !resources.isSynchronizationActive();
     }
 }

@@ -9,7 +9,7 @@ import org.springframework.web.reactive.function.server.RouterFunction;
 import org.springframework.web.reactive.result.method.RequestMappingInfoHandlerMapping;
 import org.springframework.web.util.pattern.PathPattern;
 
-/** The search for path patterns that select no route. It can miss such a pattern, because routes can be any code. */
+/** Finds path patterns that match no route. It can miss some, because a router function can be arbitrary code. */
 final class Routes {
     private static final Pattern PATH = Pattern.compile("/[^\\s()]*+");
 

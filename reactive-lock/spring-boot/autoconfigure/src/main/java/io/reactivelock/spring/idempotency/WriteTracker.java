@@ -16,41 +16,47 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * The statements of a request that may have changed something. Without one, a rollback makes no difference, so a
- * transaction can begin again, and a failed method leaves nothing to undo. Thread-safe.
+ * Tracks the statements of a request that may have written or locked data. If there are none, a rollback makes no
+ * difference, so the transaction can restart, and a failed method leaves nothing to undo. Thread-safe.
  */
 final class WriteTracker {
     private static final Pattern ONE_UPDATE = Pattern.compile("(?i)\\s*+update\\s[^;]*+");
 
-    /** By their position. True marks a write, and false a query that may lock rows or call a function that writes. */
-    private final NavigableMap<Long, Boolean> effects = new TreeMap<>();
+    /**
+     * The statements by position: true for a write, false for a query that may lock rows or call a function that
+     * writes.
+     */
+    private final NavigableMap<Long, Boolean> statements = new TreeMap<>();
 
     private long next;
 
-    /** Returns the position of the next effect. */
+    /** Returns the position of the next statement. */
     synchronized long position() {
         return next;
     }
 
-    synchronized boolean existSince(long position, boolean onlyWrites) {
-        return effects.tailMap(position).values().stream().anyMatch(isWrite -> isWrite || !onlyWrites);
+    synchronized boolean hasStatementsSince(long position, boolean onlyWrites) {
+        return statements.tailMap(position).values().stream().anyMatch(isWrite -> isWrite || !onlyWrites);
     }
 
     synchronized long add(boolean isWrite) {
-        effects.put(next, isWrite);
+        statements.put(next, isWrite);
         return next++;
     }
 
-    /** Notes an object that can write at any later time. */
-    synchronized void addUnseen() {
-        effects.put(Long.MAX_VALUE, true);
+    /** Records that untracked writes may happen at any later time. */
+    synchronized void assumeWrites() {
+        statements.put(Long.MAX_VALUE, true);
     }
 
     private synchronized void remove(long position) {
-        effects.remove(position);
+        statements.remove(position);
     }
 
-    /** Notes a statement. An UPDATE stops counting when it fails or finds no row, as in an optimistic conflict. */
+    /**
+     * Records a statement. An UPDATE is removed again if it fails or matches no row, as in an optimistic locking
+     * conflict.
+     */
     Statement add(String sql, StatementKind kind, Statement statement) {
         long position = add(kind != StatementKind.QUERY);
         if (!ONE_UPDATE.matcher(sql).matches()) {
@@ -58,7 +64,7 @@ final class WriteTracker {
         }
         return watched(statement, (method, value) -> {
             if (method.getName().equals("add")) {
-                add(true); // a further set of parameters has a result of its own
+                add(true); // each additional set of bindings has its own result
             }
             return method.getName().equals("execute")
                     ? Flux.from((Publisher<?>) value).map(result -> watched((Result) result, position))
@@ -82,7 +88,7 @@ final class WriteTracker {
         });
     }
 
-    /** The target is a handle of the guard, whose interfaces are public. */
+    /** Proxies the target to observe its return values. It is a wrapper from the guard, with public interfaces. */
     @SuppressWarnings("unchecked") // the proxy has the interfaces of the target
     private static <T> T watched(T target, BiFunction<Method, Object, Object> watch) {
         Class<?> type = target.getClass();

@@ -4,11 +4,11 @@ import org.springframework.core.env.Environment;
 
 /** The values of {@code reactive-lock.store}. */
 public enum LockStore {
-    /** Keeps the locks in this process, where they exclude no other. For tests and development. */
+    /** Keeps the locks in memory, so they do not exclude other processes. For tests and development. */
     MEMORY,
-    /** Keeps each lock in a Lease of the cluster. Needs 'reactive-lock-kubernetes'. */
+    /** Keeps each lock in a Kubernetes Lease. Needs 'reactive-lock-kubernetes'. */
     KUBERNETES,
-    /** Keeps the locks in the application's Redis, even if its database could. Needs 'reactive-lock-redis'. */
+    /** Keeps the locks in Redis, even if an SQL backend is on the class path. Needs 'reactive-lock-redis'. */
     REDIS;
 
     public boolean isSelectedIn(Environment environment) {

@@ -13,12 +13,13 @@ import org.springframework.beans.factory.support.RootBeanDefinition;
 import org.springframework.util.ClassUtils;
 
 /**
- * Tells whether an application uses the library, or only has it on the class path. An application of the second kind
- * must start and stay healthy without a store or a schema. The answer only decides how early a mistake shows: a lock that
- * this class has not foreseen fails at its call.
+ * Detects whether an application uses the library, or only has it on the class path. In the latter case, it must start
+ * and stay healthy without a lock store or a schema. The result only affects how early a misconfiguration is reported:
+ * if this class misses a use, the lock call itself fails.
  */
 public final class LockUse {
-    private static final Pattern OF_STARTER = Pattern.compile("io\\.reactivelock\\.spring\\..*AutoConfiguration.*");
+    private static final Pattern STARTER_CONFIGURATION =
+            Pattern.compile("io\\.reactivelock\\.spring\\..*AutoConfiguration.*");
     private static final List<String> LOCKS = List.of(
             "io.reactivelock.LockClient",
             "io.reactivelock.spi.LockBackend",
@@ -29,7 +30,7 @@ public final class LockUse {
 
     private LockUse() {}
 
-    /** A bean that has found annotated methods. */
+    /** Implemented by the beans that detect {@code @Locked} or {@code @LeaderOnly} methods. */
     public interface Methods {
         boolean hasAny();
 
@@ -45,7 +46,7 @@ public final class LockUse {
         return methods(beans).anyMatch(Methods::hasAny) || LOCKS.stream().anyMatch(type -> isInjected(beans, type));
     }
 
-    /** On JDBC, each lease of a thread is fenced, however it was acquired. */
+    /** Returns whether fencing is used. On JDBC, any lease that a thread holds is fenced, however it was acquired. */
     public static boolean ofFence(ConfigurableListableBeanFactory beans) {
         return methods(beans).anyMatch(Methods::hasFenced)
                 || isInjected(beans, GUARD)
@@ -57,7 +58,7 @@ public final class LockUse {
         return beans.getBeansOfType(Methods.class, false, false).values().stream();
     }
 
-    /** Tells whether the application defines a bean of a type, or has a bean that needs one, even a lazy bean. */
+    /** Returns whether the application defines or injects a bean of the given type. Lazy beans count too. */
     private static boolean isInjected(ConfigurableListableBeanFactory beans, String typeName) {
         ClassLoader loader = beans.getBeanClassLoader();
         if (!ClassUtils.isPresent(typeName, loader)) {
@@ -72,11 +73,12 @@ public final class LockUse {
                         && BeanDefinitionInspector.injects(beans, name, type::isAssignableFrom));
         return !names.isEmpty()
                 && Stream.concat(created, lazy)
-                        .anyMatch(name ->
-                                !OF_STARTER.matcher(definer(beans, name)).matches());
+                        .anyMatch(name -> !STARTER_CONFIGURATION
+                                .matcher(definer(beans, name))
+                                .matches());
     }
 
-    /** Returns the name of the class whose method defines a bean, or an empty text. */
+    /** Returns the name of the class that declares a bean, or an empty string if it is unknown. */
     public static String definer(ConfigurableListableBeanFactory beans, String name) {
         if (!beans.containsBeanDefinition(name)) {
             return "";

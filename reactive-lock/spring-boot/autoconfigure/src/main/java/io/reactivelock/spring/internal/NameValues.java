@@ -9,10 +9,10 @@ public final class NameValues {
     private NameValues() {}
 
     /**
-     * Explains a failure to turn a value into text. Spring is right to refuse, because the {@code toString} of an
-     * arbitrary class may differ between two objects for the same id.
+     * Explains why a value cannot be converted to a string. There is deliberately no fallback to {@code toString},
+     * whose result may differ between two objects that represent the same id.
      *
-     * @return the reason and the remedy, or empty for any other failure
+     * @return the reason and the suggested fix, or empty for any other failure
      */
     public static Optional<String> withoutText(Throwable failure) {
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {

@@ -2,7 +2,7 @@ package io.reactivelock.spring.internal;
 
 import org.springframework.util.ClassUtils;
 
-/** The libraries that an application may lack. A class that needs one is loaded only after this check. */
+/** Detects optional libraries. A class that depends on one must be loaded only after this check. */
 public final class OptionalClasses {
     public static final boolean TRANSACTIONS =
             has("org.springframework.transaction.support.TransactionSynchronizationManager");

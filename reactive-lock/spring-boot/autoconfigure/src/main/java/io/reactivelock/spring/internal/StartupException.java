@@ -18,7 +18,7 @@ public final class StartupException extends IllegalStateException {
 
     /**
      * @param description the reason, as a sentence
-     * @param action the remedy, as a sentence
+     * @param action the suggested fix, as a sentence
      */
     public StartupException(String description, String action) {
         this(description, description, action, null);
@@ -44,7 +44,7 @@ public final class StartupException extends IllegalStateException {
     }
 
     /**
-     * Explains that the pool leads to another database than the lock backend needs.
+     * Explains that the lock backend does not support the pool's database.
      *
      * @param wanted the database that the backend needs
      * @param id its name in the backend's artifact

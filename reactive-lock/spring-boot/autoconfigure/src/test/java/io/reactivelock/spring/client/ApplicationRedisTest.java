@@ -96,7 +96,7 @@ class ApplicationRedisTest {
     @ExtendWith(OutputCaptureExtension.class)
     @DisplayName("with a warning if a refresh can replace the factory")
     void warnsOfAFactoryInARefreshScope(CapturedOutput output) {
-        String warning = "The locks keep the address and the login";
+        String warning = "The locks keep the address and credentials";
         Supplier<LettuceConnectionFactory> factory = () -> lettuce("redis://redis.prod.example:6380");
         runner.withBean(LettuceConnectionFactory.class, factory).run(goTo("redis.prod.example", 6380));
         assertThat(output.getAll()).doesNotContain(warning);

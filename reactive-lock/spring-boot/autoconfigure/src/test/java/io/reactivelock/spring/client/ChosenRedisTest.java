@@ -49,7 +49,7 @@ class ChosenRedisTest {
         runner.withPropertyValues("reactive-lock.store=REDIS", "reactive-lock.redis.url=redis://127.0.0.1:1")
                 .run(context -> assertThat(context).getBean(LockBackend.class).isInstanceOf(RedisLockBackend.class));
 
-        assertThat(output.getAll().lines().filter(line -> line.contains("The store of the locks is")))
+        assertThat(output.getAll().lines().filter(line -> line.contains("The lock store is")))
                 .satisfiesExactly(
                         line -> assertThat(line).contains("the database of the DataSource"),
                         line -> assertThat(line).contains("the application's Redis"),

@@ -89,7 +89,7 @@ class PropertyMetadataTest {
         assertThat(PROPERTIES.keySet().stream()
                         .filter(name -> name.startsWith(prefix))
                         .map(name -> name.substring(prefix.length())))
-                .containsExactlyInAnyOrderElementsOf(ProfileRequests.TermKeys.ALL);
+                .containsExactlyInAnyOrderElementsOf(ProfileRequests.SettingKeys.ALL);
     }
 
     @Test

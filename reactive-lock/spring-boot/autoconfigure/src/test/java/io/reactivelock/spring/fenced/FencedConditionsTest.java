@@ -7,7 +7,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Fenced;
-import io.reactivelock.spring.fenced.DatabaseClientPostProcessor.RefusalAwareClient;
+import io.reactivelock.spring.fenced.DatabaseClientPostProcessor.TranslatingClient;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.config.RuntimeBeanReference;
@@ -46,7 +46,7 @@ class FencedConditionsTest {
                     .hasSingleBean(DatabaseClientPostProcessor.class);
             assertThat(context.getBean(ReactiveTransactionManager.class))
                     .isExactlyInstanceOf(R2dbcTransactionManager.class);
-            assertThat(context.getBean(DatabaseClient.class)).isInstanceOf(RefusalAwareClient.class);
+            assertThat(context.getBean(DatabaseClient.class)).isInstanceOf(TranslatingClient.class);
         });
     }
 

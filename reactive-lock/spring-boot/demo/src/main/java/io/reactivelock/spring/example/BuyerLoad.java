@@ -22,7 +22,7 @@ final class BuyerLoad {
     private static final Duration BEFORE_NEXT_TRY = Duration.ofMillis(100);
     private static final int SOLD_OUT = 410;
 
-    /** A holder notices its loss before the write, meets the fence, or finds that the server has ended its session. */
+    /** A holder notices its loss before the write, meets the fence, or finds that the server has terminated its session. */
     private static final Pattern REFUSAL = Pattern.compile("urn:reactive-lock:(lease-lost|stale|storage-unavailable)");
 
     private final Map<Integer, LongAdder> answers = new ConcurrentSkipListMap<>();

@@ -13,7 +13,7 @@ import org.springframework.util.ClassUtils;
  * would demand a URL and turn the {@code DataSource} off. Boot 4 does so only with its own starter for R2DBC.
  */
 final class UnusedR2dbcDriver implements AutoConfigurationImportFilter, EnvironmentAware, BeanClassLoaderAware {
-    private static final String OF_BOOT_3 = "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration";
+    private static final String BOOT_3_CLASS = "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration";
 
     private boolean hasUrl;
     private boolean hasR2dbcStarter;
@@ -33,7 +33,7 @@ final class UnusedR2dbcDriver implements AutoConfigurationImportFilter, Environm
     public boolean[] match(@Nullable String[] configurations, AutoConfigurationMetadata metadata) {
         boolean[] matches = new boolean[configurations.length];
         for (int i = 0; i < matches.length; i++) {
-            matches[i] = hasUrl || hasR2dbcStarter || !OF_BOOT_3.equals(configurations[i]);
+            matches[i] = hasUrl || hasR2dbcStarter || !BOOT_3_CLASS.equals(configurations[i]);
         }
         return matches;
     }

@@ -67,16 +67,16 @@ public final class ApplicationRedis {
                 return lettuce;
             }
             if (only instanceof JedisConnectionFactory jedis) {
-                return settings.like(jedis);
+                return settings.toLettuce(jedis);
             }
         }
-        if (!settings.nameAnAddress()) {
-            throw undecided(factories);
+        if (!settings.hasAddress()) {
+            throw unknownServer(factories);
         }
         return settings.connectionFactory();
     }
 
-    private static StartupException undecided(Map<String, Object> factories) {
+    private static StartupException unknownServer(Map<String, Object> factories) {
         if (factories.size() > 1) {
             return new StartupException(
                     "The application has several Redis connection factories (" + String.join(", ", factories.keySet())
@@ -91,7 +91,7 @@ public final class ApplicationRedis {
         return new StartupException(
                 "The application " + factory + ", and spring.data.redis sets no address, so the Redis for the locks is"
                         + " unknown.",
-                ACTION + " Or set spring.data.redis.url. In a test, @AutoConfigureReactiveLock of"
+                ACTION + " Or set spring.data.redis.url. In a test, @AutoConfigureReactiveLock from"
                         + " reactive-lock-spring-boot-test provides in-memory locks.");
     }
 
@@ -105,8 +105,8 @@ public final class ApplicationRedis {
         preferIfAny(all, name -> all.get(name) instanceof LettuceConnectionFactory);
         preferIfAny(all, name -> is(name, BeanDefinition::isPrimary));
         // Boot adds its own factory next to an application's reactive one. Without an address, it uses localhost.
-        boolean isNamed = settings.nameAnAddress() || beans.getBeanNamesForType(RedisConfiguration.class).length > 0;
-        preferIfAny(all, name -> is(name, this::isMadeByBoot) == isNamed);
+        boolean hasAddress = settings.hasAddress() || beans.getBeanNamesForType(RedisConfiguration.class).length > 0;
+        preferIfAny(all, name -> is(name, this::isMadeByBoot) == hasAddress);
         return all;
     }
 
@@ -123,7 +123,7 @@ public final class ApplicationRedis {
 
     private boolean isMadeByBoot(BeanDefinition definition) {
         Method method = definition instanceof RootBeanDefinition bean ? bean.getResolvedFactoryMethod() : null;
-        return method != null && settings.details().isBoots(method.getDeclaringClass());
+        return method != null && settings.details().isBootClass(method.getDeclaringClass());
     }
 
     /**
@@ -141,10 +141,10 @@ public final class ApplicationRedis {
         }
 
         /** Returns whether an address is configured, as opposed to the default of localhost. */
-        boolean nameAnAddress() {
+        boolean hasAddress() {
             Object bean = details.target();
             boolean isDefault = bean != null
-                    && details.isBoots(bean.getClass())
+                    && details.isBootClass(bean.getClass())
                     && Stream.of("url", "host", "port")
                             .noneMatch(property -> environment.containsProperty("spring.data.redis." + property));
             return details.part("getSentinel") != null
@@ -164,7 +164,7 @@ public final class ApplicationRedis {
         }
 
         /** Returns a Lettuce factory for the Jedis factory's server. Client options come from these settings. */
-        LettuceConnectionFactory like(JedisConnectionFactory jedis) {
+        LettuceConnectionFactory toLettuce(JedisConnectionFactory jedis) {
             RedisConfiguration address = jedis.getSentinelConfiguration();
             if (address == null) {
                 address = jedis.getClusterConfiguration();

@@ -40,7 +40,7 @@ public final class LockRedisClient {
     /** Shorter than Lettuce's default, so that a waiting acquire finds a new master sooner. */
     private static final Duration TOPOLOGY_REFRESH = Duration.ofSeconds(1);
 
-    /** A silent master triggers no refresh, because its connections stay open. */
+    /** An unresponsive master triggers no adaptive refresh, because its connections stay open. */
     private static final Duration PERIODIC_REFRESH = Duration.ofSeconds(10);
 
     private static final String CREATE_CLIENT = "createClient";
@@ -50,8 +50,9 @@ public final class LockRedisClient {
 
     public LockRedisClient(LettuceConnectionFactory factory) {
         if (factory instanceof ScopedObject) {
-            LOG.warn("The locks keep the address and the login that the Redis connection factory has now, also after a"
-                    + " refresh of its scope. To rotate the login, give the factory a RedisCredentialsProviderFactory");
+            LOG.warn("The locks keep the address and credentials that the Redis connection factory has now, even"
+                    + " after its scope is refreshed. To rotate credentials, give the factory a"
+                    + " RedisCredentialsProviderFactory");
         }
         client = createClient(factory);
     }
@@ -92,7 +93,7 @@ public final class LockRedisClient {
         Field configuration = ReflectionUtils.findField(LettuceConnectionFactory.class, CONFIGURATION);
         if (configuration == null) {
             HiddenPart.logOnce(
-                    "This version of Spring Data Redis hides its configuration. Make sure that it is no static"
+                    "This version of Spring Data Redis hides its configuration. Make sure that it is not a static"
                             + " master-replica list, with which the locks cannot follow a failover");
             return false;
         }

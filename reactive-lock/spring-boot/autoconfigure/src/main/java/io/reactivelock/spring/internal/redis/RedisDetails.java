@@ -21,19 +21,20 @@ import org.springframework.util.ReflectionUtils;
  * @param target null if the application has no details
  */
 public record RedisDetails(Class<?> type, @Nullable Object target) {
-    public static final String OF_BOOT_4 =
+    public static final String BOOT_4_CLASS =
             "org.springframework.boot.data.redis.autoconfigure.DataRedisConnectionDetails";
-    public static final String OF_BOOT_3 = "org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails";
+    public static final String BOOT_3_CLASS =
+            "org.springframework.boot.autoconfigure.data.redis.RedisConnectionDetails";
 
     public static Optional<Class<?>> type(@Nullable ClassLoader loader) {
-        return Stream.of(OF_BOOT_4, OF_BOOT_3)
+        return Stream.of(BOOT_4_CLASS, BOOT_3_CLASS)
                 .filter(name -> ClassUtils.isPresent(name, loader))
                 .<Class<?>>map(name -> ClassUtils.resolveClassName(name, loader))
                 .findFirst();
     }
 
     /** Returns whether a class belongs to Boot's auto-configuration of Redis. */
-    boolean isBoots(Class<?> other) {
+    boolean isBootClass(Class<?> other) {
         return other.getPackageName().equals(type.getPackageName());
     }
 

@@ -16,8 +16,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Removes Boot's health indicator for a Redis that only the starter has brought along. Otherwise the dependency alone
- * would report an application without Redis as down.
+ * Removes Boot's Redis health indicator if Redis is on the class path only because of the starter. Otherwise, merely
+ * adding the starter would report an application without Redis as down.
  */
 public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environment environment)
         implements SmartInitializingSingleton {
@@ -29,7 +29,7 @@ public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environme
     private static final List<String> ADDRESSES =
             List.of("url", "host", "port", "sentinel", "cluster", "masterreplica");
 
-    /** Boot 3 and Boot 4 have different types for their registries, with the same names. */
+    /** Looked up by bean name, because the registry types differ between Boot 3 and Boot 4. */
     private static final List<String> REGISTRIES =
             List.of("healthContributorRegistry", "reactiveHealthContributorRegistry");
 
@@ -66,7 +66,7 @@ public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environme
                 || ADDRESSES.stream().anyMatch(key -> isSet("spring.data.redis." + key));
     }
 
-    /** Tells whether a property, or any property below it, has a value. */
+    /** Returns whether a property, or any property below it, has a value. */
     private boolean isSet(String name) {
         return environment.containsProperty(name)
                 || Binder.get(environment)
@@ -76,20 +76,24 @@ public record UnusedRedisHealth(ConfigurableListableBeanFactory beans, Environme
 
     private boolean isUsed(String factory) {
         boolean holdsLocks = beans.containsBean("lockRedisClient") && LockUse.ofLocks(beans);
-        return holdsLocks || !isOfSpring(factory) || hasForeignUser(factory, new HashSet<>());
+        return holdsLocks || !isDefinedBySpring(factory) || hasApplicationDependent(factory, new HashSet<>());
     }
 
-    /** Follows Boot's templates for Redis, but not its indicators, which end in the application's endpoints. */
-    private boolean hasForeignUser(String name, Set<String> seen) {
+    /**
+     * Returns whether the application depends on a bean, directly or through Boot's Redis templates. Health indicators
+     * are ignored, because the application's endpoints depend on them.
+     */
+    private boolean hasApplicationDependent(String name, Set<String> seen) {
         return Stream.of(beans.getDependentBeans(name))
-                .filter(user -> seen.add(user) && !user.contains("Health") && !user.equals("lockRedisClient"))
-                .anyMatch(user -> !user.toLowerCase(Locale.ROOT).contains("redis")
-                        || !isOfSpring(user)
-                        || hasForeignUser(user, seen));
+                .filter(dependent ->
+                        seen.add(dependent) && !dependent.contains("Health") && !dependent.equals("lockRedisClient"))
+                .anyMatch(dependent -> !dependent.toLowerCase(Locale.ROOT).contains("redis")
+                        || !isDefinedBySpring(dependent)
+                        || hasApplicationDependent(dependent, seen));
     }
 
-    /** Spring Data registers its beans without a class that defines them. */
-    private boolean isOfSpring(String name) {
+    /** Falls back to the bean's type, because Spring Data registers its beans without a configuration class. */
+    private boolean isDefinedBySpring(String name) {
         String definer = LockUse.definer(beans, name);
         Class<?> type = beans.getType(name, false);
         return (definer.isEmpty() && type != null ? type.getName() : definer).startsWith("org.springframework.");

@@ -1,4 +1,4 @@
-/** The Redis server of the locks, as the application has configured it. */
+/** Resolves the Redis server for the locks from the application's configuration. */
 @NullMarked
 package io.reactivelock.spring.internal.redis;
 

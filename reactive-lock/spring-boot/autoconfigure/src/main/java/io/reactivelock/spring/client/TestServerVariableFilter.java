@@ -12,10 +12,10 @@ import org.springframework.boot.context.properties.source.ConfigurationPropertyN
 import org.springframework.core.convert.ConverterNotFoundException;
 
 /**
- * Ignores the variables that name the servers of tests, such as {@code REACTIVELOCK_REDIS}. Boot takes that one for a value
- * of the group {@code reactive-lock.redis}, and would stop the start.
+ * Ignores the environment variables that configure test servers, such as {@code REACTIVELOCK_REDIS}. Boot would bind
+ * that variable to the property group {@code reactive-lock.redis}, and fail at startup.
  */
-final class ServerVariables implements ConfigurationPropertiesBindHandlerAdvisor {
+final class TestServerVariableFilter implements ConfigurationPropertiesBindHandlerAdvisor {
     private static final ConfigurationPropertyName LIBRARY = ConfigurationPropertyName.of("reactive-lock");
 
     @Override

@@ -9,8 +9,8 @@ import io.reactivelock.spring.internal.pools.PoolState;
 import org.springframework.beans.factory.BeanFactory;
 import reactor.core.publisher.Mono;
 
-/** Applies {@code reactive-lock.fencing.required} to the pools, because a locked method could write through any. */
-final class RequiredPools {
+/** Applies {@code reactive-lock.fencing.required} to every pool, because a locked method could use any of them. */
+final class RequiredFencingCheck {
     private static final String ACTION =
             "Fix the cause. If no locked code writes through this pool, name it in reactive-lock.fencing.exclude.";
 
@@ -18,7 +18,7 @@ final class RequiredPools {
     private final boolean toleratesMissingGuard;
     private volatile boolean hasStarted;
 
-    RequiredPools(BeanFactory beans) {
+    RequiredFencingCheck(BeanFactory beans) {
         this.isRequired = FencingPolicy.isRequired(beans);
         this.toleratesMissingGuard = FencingPolicy.toleratesMissingGuard(beans);
     }

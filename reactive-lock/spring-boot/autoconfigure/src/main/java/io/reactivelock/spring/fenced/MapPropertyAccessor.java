@@ -9,7 +9,7 @@ import org.springframework.expression.PropertyAccessor;
 import org.springframework.expression.TypedValue;
 
 /** Reads the keys of a map as properties. Spring's own accessor is in another package in Spring 6 than in 7. */
-final class MapKeys implements PropertyAccessor {
+final class MapPropertyAccessor implements PropertyAccessor {
     @Override
     public Class<?>[] getSpecificTargetClasses() {
         return new Class<?>[] {Map.class};

@@ -9,14 +9,14 @@ import org.springframework.core.io.buffer.DataBufferUtils;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** A reader that copies a body to the heap, so that no pooled buffer outlives its signal. */
-final class LimitedBytes {
+/** Copies a body of limited size to the heap, and releases each pooled buffer immediately. */
+final class BoundedBodyReader {
     private final int limit;
     private final LongConsumer growth;
     private byte[] bytes;
     private int size;
 
-    private LimitedBytes(int expected, int limit, LongConsumer growth) {
+    private BoundedBodyReader(int expected, int limit, LongConsumer growth) {
         this.limit = limit;
         this.growth = growth;
         this.bytes = new byte[expected];
@@ -28,12 +28,12 @@ final class LimitedBytes {
     }
 
     /**
-     * @param expected the announced length, for which one array is enough
-     * @param growth learns the size of each larger array first, and can throw to refuse it
+     * @param expected the declared content length, used as the initial capacity
+     * @param growth called with the new capacity before the array grows; may throw to prevent that
      */
     static Mono<byte[]> read(Publisher<? extends DataBuffer> body, int expected, int limit, LongConsumer growth) {
         return Mono.defer(() -> {
-            LimitedBytes reader = new LimitedBytes(expected, limit, growth);
+            BoundedBodyReader reader = new BoundedBodyReader(expected, limit, growth);
             return Flux.from(body)
                     .map(reader::append)
                     .all(fits -> fits)
@@ -63,7 +63,7 @@ final class LimitedBytes {
         }
     }
 
-    /** Keeps no second copy, because the subscription can outlive the read. */
+    /** Trims the array and drops the larger one, because the subscription may keep this reader alive. */
     private byte[] take() {
         bytes = size == bytes.length ? bytes : Arrays.copyOf(bytes, size);
         return bytes;
