@@ -21,6 +21,13 @@
       <artifactId>reactive-lock-core</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <!-- only for the blocking job methods of Spring and Quarkus -->
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-blocking</artifactId>
+      <version>${project.version}</version>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-core</artifactId>

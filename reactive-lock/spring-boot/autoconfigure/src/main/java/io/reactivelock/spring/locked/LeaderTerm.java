@@ -1,6 +1,7 @@
 package io.reactivelock.spring.locked;
 
 import io.reactivelock.Lease;
+import io.reactivelock.shared.internal.RunningCalls;
 import io.reactivelock.spring.LeaderOnly;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.web;
 
+import io.reactivelock.shared.internal.LockProblem;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
@@ -23,8 +24,7 @@ record LockWebProperties(
         }
     }
 
-    /** Rounds up to whole seconds, the unit of {@code Retry-After}. */
     long retryAfterSeconds() {
-        return Math.max(1, retryAfter.plusSeconds(1).minusNanos(1).toSeconds());
+        return LockProblem.retryAfterSeconds(retryAfter);
     }
 }

@@ -1,6 +1,11 @@
 package io.reactivelock.spring.web;
 
+import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
+
 import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.internal.http.GuardProblems;
+import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.spring.UnfencedWriteException;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -10,19 +15,22 @@ import org.springframework.dao.DataAccessException;
 @Configuration(proxyBeanMethods = false)
 final class ProblemFamilies {
     @Bean
-    LockProblem.Family acquireProblems() {
+    ProblemFamily acquireProblems() {
         return LockProblem::ofLock;
     }
 
     @Bean
     @ConditionalOnClass(FencingException.class)
-    LockProblem.Family guardProblems() {
-        return LockProblem::ofGuard;
+    ProblemFamily guardProblems() {
+        return GuardProblems::of;
     }
 
     @Bean
     @ConditionalOnClass(DataAccessException.class)
-    LockProblem.Family unfencedProblems() {
-        return LockProblem::ofUnfencedWrite;
+    ProblemFamily unfencedProblems() {
+        return failure -> failure instanceof UnfencedWriteException
+                ? LockProblem.notRepeatable(
+                        HTTP_INTERNAL_ERROR, "unfenced-write", "A write was rejected. " + LockProblem.USELESS)
+                : null;
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.web;
 
+import io.reactivelock.shared.internal.LockProblem;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;
@@ -28,12 +29,11 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     /** The resolver for the application's exception handlers has order 0. */
     private static final int AFTER_EXCEPTION_HANDLERS = 1;
 
-    private final List<LockProblem.Family> problems;
+    private final List<ProblemFamily> problems;
     private final LockWebProperties properties;
     private final ServerResponse.Context converters;
 
-    ProblemResolver(
-            List<LockProblem.Family> problems, LockWebProperties properties, ServerResponse.Context converters) {
+    ProblemResolver(List<ProblemFamily> problems, LockWebProperties properties, ServerResponse.Context converters) {
         this.problems = problems;
         this.properties = properties;
         this.converters = converters;
@@ -63,7 +63,7 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     private HandlerExceptionResolver bypass(HandlerExceptionResolver bypassed, List<HandlerExceptionResolver> all) {
         return (request, response, handler, failure) -> {
             if (!DisconnectedClientHelper.isClientDisconnectedException(failure)
-                    || LockProblem.find(problems, failure) == null) {
+                    || ProblemFamily.find(problems, failure) == null) {
                 return null;
             }
             return Stream.concat(
@@ -78,7 +78,7 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     @Override
     public @Nullable ModelAndView resolveException(
             HttpServletRequest request, HttpServletResponse response, @Nullable Object handler, Exception failure) {
-        LockProblem problem = LockProblem.find(problems, failure);
+        LockProblem problem = ProblemFamily.find(problems, failure);
         if (problem == null || response.isCommitted()) {
             return null;
         }
@@ -91,7 +91,7 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
         }
         try {
             response.resetBuffer();
-            reply.body(problem.detail(instance)).writeTo(request, response, converters);
+            reply.body(ProblemDetails.of(problem, instance)).writeTo(request, response, converters);
             return new ModelAndView();
         } catch (IOException | ServletException e) {
             failure.addSuppressed(e);

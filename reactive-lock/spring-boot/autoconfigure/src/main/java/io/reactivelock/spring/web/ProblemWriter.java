@@ -1,5 +1,6 @@
 package io.reactivelock.spring.web;
 
+import io.reactivelock.shared.internal.LockProblem;
 import java.net.URI;
 import java.util.List;
 import org.springframework.core.Ordered;
@@ -28,11 +29,11 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
      */
     private static final int BEFORE_THE_ERROR_PAGE = -2;
 
-    private final List<LockProblem.Family> problems;
+    private final List<ProblemFamily> problems;
     private final LockWebProperties properties;
     private final ServerResponse.Context context;
 
-    ProblemWriter(List<LockProblem.Family> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
+    ProblemWriter(List<ProblemFamily> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
         this.problems = problems;
         this.properties = properties;
         this.context = new WriterContext(codecs.getWriters());
@@ -45,7 +46,7 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
 
     @Override
     public Mono<Void> handle(ServerWebExchange exchange, Throwable failure) {
-        LockProblem problem = LockProblem.find(problems, failure);
+        LockProblem problem = ProblemFamily.find(problems, failure);
         if (problem == null || exchange.getResponse().isCommitted()) {
             return Mono.error(failure);
         }
@@ -58,7 +59,7 @@ final class ProblemWriter implements WebExceptionHandler, Ordered {
                         headers.set(HttpHeaders.RETRY_AFTER, String.valueOf(properties.retryAfterSeconds()));
                     }
                 })
-                .bodyValue(problem.detail(instance))
+                .bodyValue(ProblemDetails.of(problem, instance))
                 .flatMap(response -> response.writeTo(exchange, context));
     }
 

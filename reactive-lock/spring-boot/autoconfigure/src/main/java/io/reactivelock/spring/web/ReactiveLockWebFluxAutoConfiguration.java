@@ -32,7 +32,7 @@ public final class ReactiveLockWebFluxAutoConfiguration {
     @Bean
     @ConditionalOnBean(ServerCodecConfigurer.class)
     ProblemWriter lockProblemWriter(
-            ObjectProvider<LockProblem.Family> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
+            ObjectProvider<ProblemFamily> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
         return new ProblemWriter(problems.orderedStream().toList(), properties, codecs);
     }
 }

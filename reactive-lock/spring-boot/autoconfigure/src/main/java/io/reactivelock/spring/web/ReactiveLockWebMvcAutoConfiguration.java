@@ -29,7 +29,7 @@ final class ReactiveLockWebMvcAutoConfiguration {
     @Bean
     @ConditionalOnBean(RequestMappingHandlerAdapter.class)
     ProblemResolver lockProblemResolver(
-            ObjectProvider<LockProblem.Family> problems,
+            ObjectProvider<ProblemFamily> problems,
             LockWebProperties properties,
             ObjectProvider<RequestMappingHandlerAdapter> controllers) {
         return new ProblemResolver(

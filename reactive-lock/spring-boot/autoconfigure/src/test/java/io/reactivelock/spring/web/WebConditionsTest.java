@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
 import io.reactivelock.LockClientDisposedException;
+import io.reactivelock.shared.internal.LockProblem;
 import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdc;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -12,7 +13,6 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.webflux.autoconfigure.WebFluxAutoConfiguration;
-import org.springframework.http.HttpStatus;
 
 class WebConditionsTest {
     private final ReactiveWebApplicationContextRunner web = new ReactiveWebApplicationContextRunner()
@@ -79,7 +79,7 @@ class WebConditionsTest {
     void mapsAClosingClientToARepeatable503() {
         LockProblem problem = Objects.requireNonNull(LockProblem.ofLock(new LockClientDisposedException("item:7")));
 
-        assertThat(problem.status()).isEqualTo(HttpStatus.SERVICE_UNAVAILABLE);
+        assertThat(problem.status()).isEqualTo(503);
         assertThat(problem.type()).isEqualTo("closing");
         assertThat(problem.isRepeatable()).isTrue();
     }

@@ -1,23 +1,38 @@
-package io.reactivelock.spring.locked;
+package io.reactivelock.recipes.internal;
 
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient.Work;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.recipes.internal.JobTrigger;
 import io.reactivelock.shared.internal.RefusedGrantException;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.function.Function;
+import reactor.core.publisher.Mono;
 
-/** One call of a blocking {@link PeriodicJob}. Its retries and its work stay on the caller's thread. */
-record BlockingJob(
-        PeriodicJob job,
-        BlockingScope scope,
+/**
+ * One call of a blocking {@link JobMethod}. Its retries and its work stay on the caller's thread. It needs the optional
+ * dependency {@code reactive-lock-blocking}.
+ *
+ * @param advance advances the fence of a lease, if the scope leaves that to the work's first statement
+ */
+public record BlockingJob<E extends Throwable>(
+        JobMethod job,
+        Scope<E> scope,
+        Function<Lease, Mono<Void>> advance,
         LockRequest request,
-        ThreadLeases.Call<Optional<Object>, Throwable> work) {
+        ThreadLeases.Call<Optional<Object>, E> work) {
+    /** Tries once to acquire a lock, and runs work under it. */
+    @FunctionalInterface
+    public interface Scope<E extends Throwable> {
+        /** Returns empty if the lock is held. */
+        Optional<Object> run(LockRequest request, Work<Optional<Object>, E> work) throws E;
+    }
+
     /** Returns empty for a skipped call. */
-    Optional<Object> run() throws Throwable {
+    public Optional<Object> run() throws E {
         if (!job.enter()) {
             return Optional.empty();
         }
@@ -28,7 +43,7 @@ record BlockingJob(
         }
     }
 
-    private Optional<Object> runAndRecord(JobTrigger trigger) throws Throwable {
+    private Optional<Object> runAndRecord(JobTrigger trigger) throws E {
         Optional<Object> result;
         try {
             do {
@@ -42,7 +57,7 @@ record BlockingJob(
         return result;
     }
 
-    private Optional<Object> attempt(JobTrigger trigger) throws Throwable {
+    private Optional<Object> attempt(JobTrigger trigger) throws E {
         try {
             return runAboveFence(trigger, trigger.limit(request), true);
         } catch (RuntimeException e) {
@@ -54,7 +69,7 @@ record BlockingJob(
     }
 
     /** Acquires the lock once more if the fence rejects the token before the period is recorded. */
-    private Optional<Object> runAboveFence(JobTrigger trigger, LockRequest terms, boolean mayRepeat) throws Throwable {
+    private Optional<Object> runAboveFence(JobTrigger trigger, LockRequest terms, boolean mayRepeat) throws E {
         try {
             return scope.run(terms, lease -> runIfClaimed(trigger, lease));
         } catch (RefusedGrantException e) {
@@ -78,8 +93,8 @@ record BlockingJob(
         }
     }
 
-    private Optional<Object> runIfClaimed(JobTrigger trigger, Lease lease) throws Throwable {
-        if (!BlockingCalls.awaitUninterruptibly(trigger.claim(lease, scope.deferredAdvance(request, lease)))
+    private Optional<Object> runIfClaimed(JobTrigger trigger, Lease lease) throws E {
+        if (!BlockingCalls.awaitUninterruptibly(trigger.claim(lease, advance.apply(lease)))
                 .orElseThrow()) {
             return Optional.empty();
         }

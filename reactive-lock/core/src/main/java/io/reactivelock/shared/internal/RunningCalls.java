@@ -1,10 +1,10 @@
-package io.reactivelock.spring.locked;
+package io.reactivelock.shared.internal;
 
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 
 /** Counts running calls, so that a shutdown can reject new ones and wait for the rest. Thread-safe. */
-final class RunningCalls {
+public final class RunningCalls {
     private final Sinks.Empty<Void> drained = Sinks.empty();
 
     // Guarded by this
@@ -16,7 +16,7 @@ final class RunningCalls {
      *
      * @param isNested whether the call is part of a running one, which must be allowed to finish
      */
-    synchronized boolean enter(boolean isNested) {
+    public synchronized boolean enter(boolean isNested) {
         if (isDraining && !(isNested && calls > 0)) {
             return false;
         }
@@ -24,7 +24,7 @@ final class RunningCalls {
         return true;
     }
 
-    void leave() {
+    public void leave() {
         synchronized (this) {
             if (--calls > 0 || !isDraining) {
                 return;
@@ -34,7 +34,7 @@ final class RunningCalls {
     }
 
     /** Stops accepting calls at once. The result completes when the running calls have ended. */
-    synchronized Mono<Void> drain() {
+    public synchronized Mono<Void> drain() {
         isDraining = true;
         return calls > 0 ? drained.asMono() : Mono.empty();
     }

@@ -1,0 +1,59 @@
+package io.reactivelock.recipes.internal;
+
+import io.reactivelock.Lease;
+import io.reactivelock.shared.internal.RunningCalls;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+
+/**
+ * A framework's annotated method that runs as a {@link ScheduledJob}. {@link BlockingJob} calls a blocking one.
+ *
+ * @param name the class and the name of the method
+ * @param log the logger of the framework's annotation
+ * @param calls the calls that the application's shutdown waits for
+ */
+public record JobMethod(String name, Logger log, ScheduledJob schedule, RunningCalls calls) {
+    /** Triggers a reactive method. Each attempt tries the lock once, and calls {@link #ifClaimed} under it. */
+    public Flux<Object> run(Function<JobTrigger, Publisher<Object>> attempt) {
+        return Flux.defer(() -> enter() ? schedule.run(attempt).doFinally(end -> calls.leave()) : Flux.empty());
+    }
+
+    /** Returns false if the application is shutting down. Otherwise the caller must leave {@link #calls}. */
+    boolean enter() {
+        boolean isAllowed = calls.enter(false);
+        if (!isAllowed) {
+            schedule.skipped("the application is shutting down");
+        }
+        return isAllowed;
+    }
+
+    /** Runs a reactive method if it can claim the period under the subscriber's lease. */
+    public <T> Flux<T> ifClaimed(JobTrigger call, Supplier<? extends Publisher<T>> work) {
+        return Flux.usingWhen(
+                Mono.deferContextual(
+                                context -> call.claim(Lease.current(context).orElseThrow()))
+                        .filter(isClaimed -> isClaimed),
+                claimed -> work.get(),
+                claimed -> Mono.empty(),
+                (claimed, error) -> Mono.fromRunnable(() -> warnOfUnfinishedRun(error)),
+                claimed -> Mono.fromRunnable(() -> warnOfUnfinishedRun(null)));
+    }
+
+    /**
+     * Logs a run that has used up its period. An outer retry would hide the error, because its next attempt
+     * is skipped and so succeeds.
+     *
+     * @param error null after a cancellation
+     */
+    void warnOfUnfinishedRun(@Nullable Throwable error) {
+        log.warn(
+                "Job {} {}. Its period counts as run, so only a retry inside the method can repeat the work",
+                name,
+                error == null ? "was cancelled" : "failed with " + error);
+    }
+}

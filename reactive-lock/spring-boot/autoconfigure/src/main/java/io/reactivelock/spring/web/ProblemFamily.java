@@ -1,0 +1,31 @@
+package io.reactivelock.spring.web;
+
+import io.reactivelock.shared.internal.LockProblem;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Mapping for one family of exceptions. Each family is a bean, which exists only if its classes do. */
+@FunctionalInterface
+interface ProblemFamily {
+    /** Ends the search in a chain of causes that has a cycle. */
+    int MOST_CAUSES = 32;
+
+    /** Returns the problem, or null if the exception belongs to another family. */
+    @Nullable
+    LockProblem of(Throwable failure);
+
+    /** Also finds a guard's exception in the {@code SQLException} that frameworks have wrapped again. */
+    static @Nullable LockProblem find(List<ProblemFamily> families, Throwable failure) {
+        Stream<Throwable> ofJdbc = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .limit(MOST_CAUSES)
+                .filter(SQLException.class::isInstance)
+                .flatMap(sql -> Stream.ofNullable(sql.getCause()));
+        return Stream.concat(Stream.of(failure), ofJdbc)
+                .flatMap(cause -> families.stream().flatMap(family -> Stream.ofNullable(family.of(cause))))
+                .findFirst()
+                .orElse(null);
+    }
+}
