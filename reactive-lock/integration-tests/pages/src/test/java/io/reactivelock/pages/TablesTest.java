@@ -30,6 +30,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.bson.Document;
@@ -39,6 +40,9 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 /** Compares the index, the table of artifacts and the table of stores with the project. */
 class TablesTest {
     private static final Path DOCS = Pages.ROOT.resolve("docs");
+
+    /** The backend modules that serve several stores, and so have no row of their own. */
+    private static final Set<String> SHARED_BACKENDS = Set.of("jdbc", "record");
 
     @Test
     void indexLinksToEveryPage() throws IOException {
@@ -89,6 +93,7 @@ class TablesTest {
         try (Stream<Path> modules = Files.list(Pages.ROOT.resolve("reactive-lock/backends"))) {
             return modules.filter(module -> Files.exists(module.resolve("pom.xml")))
                     .map(module -> String.valueOf(module.getFileName()))
+                    .filter(module -> !SHARED_BACKENDS.contains(module))
                     .toList();
         }
     }
