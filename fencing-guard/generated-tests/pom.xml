@@ -13,6 +13,8 @@
 
   <properties>
     <module.name>io.reactivelock.unpublished</module.name>
+    <!-- programs abandon results on purpose -->
+    <surefire.leak.detection>disabled</surefire.leak.detection>
     <!-- pgjdbc asserts that nobody describes a query in its simple mode. Applications run without that assertion. -->
     <surefire.module.args>-da:org.postgresql...</surefire.module.args>
     <maven.install.skip>true</maven.install.skip>
@@ -198,8 +200,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <systemPropertyVariables>
-            <!-- programs abandon results on purpose, and the guard warns of each refused request -->
-            <io.netty.leakDetection.level>disabled</io.netty.leakDetection.level>
+            <!-- the guard warns of each refused request -->
             <java.util.logging.config.file>src/test/resources/logging.properties</java.util.logging.config.file>
           </systemPropertyVariables>
         </configuration>
@@ -217,6 +218,7 @@
             <configuration>
               <!-- builds an empty jar when tests are skipped, because another module depends on it -->
               <skip>false</skip>
+              <forceCreation>${maven.test.skip}</forceCreation>
             </configuration>
           </execution>
         </executions>

@@ -67,6 +67,7 @@
               </includes>
               <!-- other modules depend on this jar, so build an empty one even if tests are skipped -->
               <skip>false</skip>
+              <forceCreation>${maven.test.skip}</forceCreation>
             </configuration>
           </execution>
         </executions>
