@@ -22,6 +22,11 @@ public final class Main {
     private static final Option VERSION = Option.flag("--version", "prints the version");
     private static final List<Option> GLOBAL =
             List.of(Stores.STORE, Stores.PREFIX, Stores.FENCE, JSON, VERBOSE, HELP, VERSION);
+    private static final String FORMATS = """
+            A URL has the form SCHEME://[USER:PASSWORD@]HOST[:PORT][/DATABASE], such as
+            redis://localhost or postgresql://app@localhost/shop. See docs/rlock.md for each store.
+            A TIME is a whole number with a unit, such as 500ms, 15s, 2m, 1h or 1d.
+            """;
 
     private Main() {}
 
@@ -87,6 +92,7 @@ public final class Main {
             terminal.out().println("usage: rlock " + command.name() + " [options] " + command.operands());
             terminal.out().println(command.summary() + "\n");
             known.forEach(option -> terminal.out().println(option.helpLine()));
+            terminal.out().print("\n" + FORMATS);
             return ExitCode.OK;
         }
         Stores stores = new Stores(arguments, terminal.environment());
@@ -134,6 +140,13 @@ public final class Main {
         }
         out.println();
         GLOBAL.forEach(option -> out.println(option.helpLine()));
-        out.println("\nrlock COMMAND --help lists the options of a command.");
+        out.println("\n" + FORMATS);
+        out.println("""
+                Examples:
+                  export RLOCK_STORE=redis://localhost:6379
+                  rlock run --wait 30s job:backup ./backup.sh
+                  rlock list job:
+
+                rlock COMMAND --help lists the options of a command.""");
     }
 }
