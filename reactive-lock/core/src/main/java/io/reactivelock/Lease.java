@@ -11,8 +11,9 @@ import reactor.util.context.ContextView;
  * A grant of a lock to one holder for a limited time. A lease renews itself until it is released or lost, unless the
  * request turned renewal off.
  *
- * <p>A lease is thread-safe and is not bound to a thread: any code with the reference can use and release it. Locks are
- * not re-entrant, so pass the lease to nested code instead of acquiring the lock again.
+ * <p>A lease is thread-safe and is not bound to a thread: any code with the reference can use and release it. Nested
+ * code can acquire the same lock again only with a {@linkplain LockRequest#reentrant() reentrant} request. Otherwise,
+ * pass the lease to that code.
  */
 public interface Lease {
     /** {@return the lock name} */
@@ -42,14 +43,14 @@ public interface Lease {
     }
 
     /**
-     * Records that a guard has advanced its fence to this lease's token. A re-entry then skips the advance, which could
-     * wait for the holder's own transaction. The default records nothing.
+     * Records that a guard has advanced its fence to this lease's token. A nested call then skips the advance, which
+     * could wait for the holder's own transaction. The default records nothing.
      *
      * @param fence the guard's key for its fence
      */
     default void noteAdvanced(Object fence) {}
 
-    /** {@return whether this lease {@linkplain LockRequest#reentrant() re-enters} another, whose token it shares} */
+    /** {@return whether this lease {@linkplain LockRequest#reentrant() is nested} in another, whose token it shares} */
     default boolean isReentry() {
         return false;
     }
@@ -82,8 +83,8 @@ public interface Lease {
     Mono<LeaseLoss> lost();
 
     /**
-     * Checks for a loss before a step starts, as in {@code prepare().then(lease.failIfLost()).then(work)}. The signal of
-     * {@link #lost()} alone can come too late for that, because it arrives on another thread.
+     * Checks for a loss before a step starts, as in {@code prepare().then(lease.failIfLost()).then(work)}. The signal
+     * of {@link #lost()} alone can come too late for that, because it arrives on another thread.
      *
      * <p>Each subscription reads the clock, and sends no request. Completes at once if the lease is valid, and also
      * completes if it was released. Fails with {@link LeaseLostException} when a loss is delivered. Cancelling only
@@ -105,8 +106,8 @@ public interface Lease {
      * <p>Each subscription sends a renewal. Emits true when the backend has confirmed it, and false if the lease has
      * ended. Fails with {@link LockBackendException} without a confirmation in the request's wait time, and with
      * {@link IllegalStateException} while another subscriber awaits a change of this lease. A shorter time applies at
-     * once, and a longer time only with the confirmation. Cancelling only stops the wait. The result arrives on a signal
-     * thread of the client.
+     * once, and a longer time only with the confirmation. Cancelling only stops the wait. The result arrives on a
+     * signal thread of the client.
      *
      * @param leaseTime at least 10 ms, and within {@link LockClient#leaseTimes()}
      * @return whether the lease is held with the new lease time

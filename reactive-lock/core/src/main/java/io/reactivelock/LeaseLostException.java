@@ -24,7 +24,7 @@ public final class LeaseLostException extends LockException {
 
     private static String message(LeaseLoss loss) {
         if (loss.cause() instanceof TurnLossCause cause) {
-            return "re-entry of lock '" + loss.name() + "' lost: " + cause.getMessage();
+            return "nested lease of lock '" + loss.name() + "' lost: " + cause.getMessage();
         }
         return "lease of lock '" + loss.name() + "' lost (" + loss.reason() + "), noticed "
                 + Texts.duration(loss.noticedAfter()) + " after its validity ended; " + advice(loss.reason());

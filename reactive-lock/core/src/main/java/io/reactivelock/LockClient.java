@@ -67,7 +67,7 @@ public interface LockClient {
      *
      * <p>Fails with {@link LockBackendException} if the attempt fails or gets no reply within the wait time, and with
      * {@link LockClientDisposedException} if the client is closed. Fails at once with {@link IllegalStateException} if
-     * this chain already holds the lock.
+     * this chain already holds the lock, unless the request is {@linkplain LockRequest#reentrant() reentrant}.
      *
      * @param request the lock name and its options
      * @return the lease, or empty if the lock is held
@@ -84,7 +84,8 @@ public interface LockClient {
      * {@link LockClientDisposedException} if the client is closed. Fails with {@link LockBackendException} after a
      * permanent backend failure, if the backend still fails at the deadline, or if too many acquires are waiting. Fails
      * at once with {@link IllegalStateException} if the Reactor Context shows that this chain already holds the lock,
-     * because it would wait for itself. A lease time that the backend does not support throws at call time.
+     * because it would wait for itself. A {@linkplain LockRequest#reentrant() reentrant} request gets a nested lease
+     * instead. A lease time that the backend does not support throws at call time.
      *
      * @param request the lock name and its options
      * @return the lease
@@ -133,7 +134,8 @@ public interface LockClient {
      * after the release. Put it inside the function if it needs the lock.
      *
      * <p>A subscriber that stops requesting keeps the lock, for example when an HTTP client stops reading. The client
-     * logs one warning after a lease time without demand. Set {@link LockRequest#maxHold(Duration)} to end such a stream.
+     * logs one warning after a lease time without demand. Set {@link LockRequest#maxHold(Duration)} to end such a
+     * stream.
      *
      * @param request the lock name and its options
      * @param work the work to run while the lock is held
@@ -167,8 +169,8 @@ public interface LockClient {
      * Kubernetes need it.
      *
      * <p>Each subscription deletes in bounded steps, and completes after the last. Fails with
-     * {@link LockBackendException} if a step fails. Cancelling stops after the current step. The next token of a deleted
-     * name comes from the server's clock, so choose a time longer than any backward step of that clock.
+     * {@link LockBackendException} if a step fails. Cancelling stops after the current step. The next token of a
+     * deleted name comes from the server's clock, so choose a time longer than any backward step of that clock.
      *
      * @param prefix the start of the names; it follows the rules for a lock name
      * @param unused how long a name must have been unused, from zero to 365 days

@@ -356,9 +356,10 @@ public final class LockRequest {
      * token, and nothing is sent to the store. Its release leaves the lock held, and it is lost if the outer lease ends
      * first.
      *
-     * <p>Parallel branches take turns, in order and within their wait time, because no fence can separate writers with one
-     * token. A single try skips while another branch has its turn. The outer code itself is not excluded from its branches.
-     * The other terms of the outer request stay in force. Permits never re-enter.
+     * <p>Concurrent nested calls run one at a time, because a fence cannot separate writers that share a token. They
+     * queue in order, each for up to its wait time. A single attempt skips its work while another nested call is
+     * running. The outer code can still run concurrently with its nested calls. The other options of the outer request
+     * still apply. Permits are never reentrant.
      *
      * @return a changed copy
      */

@@ -27,7 +27,7 @@ record ChaosPlan(Duration time, long seed, int processes, List<ChaosTopology> to
                 "--minutes is from 1 to " + MAX_MINUTES + ", not " + time.toMinutes());
         require(
                 processes >= 2 && processes <= MAX_PROCESSES,
-                "--processes is from 2 to " + MAX_PROCESSES + ", because a stale write needs a rival, not "
+                "--processes is from 2 to " + MAX_PROCESSES + ", because a stale write needs a second process, not "
                         + processes);
         require(minRate >= 0, "--min-rate is 0 or more, not " + minRate);
         require(minKinds >= 0, "--min-kinds is 0 or more, not " + minKinds);

@@ -27,8 +27,8 @@ import picocli.CommandLine.Spec;
         name = "run",
         sortOptions = false,
         usageHelpAutoWidth = true,
-        description = "Runs applications on hosts in network namespaces, drops their packets, and judges whether their"
-                + " data stays right and their work goes on.",
+        description = "Runs applications on hosts in network namespaces, drops their packets, and checks that their"
+                + " data stays correct and their work continues.",
         exitCodeListHeading = "%nExit code:%n",
         exitCodeList = {
             "0:no violation was found",

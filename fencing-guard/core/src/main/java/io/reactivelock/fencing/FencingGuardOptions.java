@@ -105,7 +105,7 @@ public final class FencingGuardOptions {
     }
 
     /**
-     * Sets how long a call under a lock may show no sign of life before the guard closes its connection. The default is
+     * Sets how long a call under a lock may show no activity before the guard closes its connection. The default is
      * 5 minutes. The limit also ends a holder's wait for a connection of its pool. It applies to the guards for
      * PostgreSQL and MySQL, and to the connections that they fence.
      *
@@ -113,7 +113,7 @@ public final class FencingGuardOptions {
      * arrive. The guard asks the server at most every 10 s, so a limit below 15 s can also end a working statement. A
      * connection that TCP proves dead is closed sooner, whatever this limit is.
      *
-     * <p>If it is too short, a healthy call without a visible sign of life fails, such as one long upload over JDBC. If
+     * <p>If it is too short, a healthy call without visible activity fails, such as one long upload over JDBC. If
      * it is too long, a holder behind a proxy that has lost its server keeps the lock for that long.
      *
      * @param value from 1 s to 1 day, or zero for no limit
@@ -174,7 +174,7 @@ public final class FencingGuardOptions {
         return replyTimeout;
     }
 
-    /** {@return the longest time without a sign of life for a call under a lock, or zero for no limit} */
+    /** {@return the longest time without activity for a call under a lock, or zero for no limit} */
     public Duration silenceLimit() {
         return silenceLimit;
     }

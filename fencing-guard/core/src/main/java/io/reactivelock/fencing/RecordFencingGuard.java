@@ -181,8 +181,8 @@ public abstract class RecordFencingGuard implements FencingGuard {
     }
 
     /**
-     * Sends a write that the store applies only if the fence has exactly this token and holder. Inside a re-entry, a
-     * cancel does not reach the write, because the next re-entry must wait for its reply.
+     * Sends a write that the store applies only if the fence has exactly this token and holder. Inside a nested call,
+     * cancelling does not stop the write, because the next nested call must wait for its reply.
      *
      * @param resource the name of the record
      * @param token the token

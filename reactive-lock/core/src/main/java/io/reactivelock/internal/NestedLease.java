@@ -92,6 +92,6 @@ final class NestedLease extends LeaseHandle {
 
     @Override
     public String toString() {
-        return "re-entry of " + lease;
+        return "nested lease in " + lease;
     }
 }

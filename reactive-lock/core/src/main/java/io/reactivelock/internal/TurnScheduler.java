@@ -147,8 +147,8 @@ final class TurnScheduler {
             return;
         }
         LeaseLoss unknown = lossOfTurn(
-                "a write of an earlier re-entry has an unknown outcome, and may still commit; release the outer lease,"
-                        + " and acquire the lock again",
+                "a write of an earlier nested call has an unknown outcome, and may still commit; release the outer"
+                        + " lease, and acquire the lock again",
                 unknownOutcomes.values().iterator().next());
         reject(turn, signals, () -> turn.fail(new LeaseLostException(unknown)));
     }
@@ -186,12 +186,12 @@ final class TurnScheduler {
      */
     private Runnable timeoutSignal(Turn turn, @Nullable Turn running) {
         if (running == null) {
-            return () -> turn.timeOut("an earlier re-entry of this holder has a write or a transaction that has not"
-                    + " ended; commit or roll back before a re-entry returns, and do not wait for another branch inside"
-                    + " its transaction");
+            return () -> turn.timeOut("an earlier nested call of this holder has a write or a transaction that has not"
+                    + " ended; commit or roll back before a nested call returns, and do not wait for a concurrent"
+                    + " nested call inside its transaction");
         }
         String reason = running.stream.hasEmitted()
-                ? "held by a stream of this holder, which has re-entered it and has not ended; "
+                ? "held by a stream of this holder, which comes from a nested call and has not ended; "
                         + TurnStream.COLLECT_FIRST
                 : "held by another branch of this holder; nested calls run one at a time, so use concatMap or a longer"
                         + " waitTime, and check that no nested call waits for a parallel one";
@@ -264,8 +264,8 @@ final class TurnScheduler {
             LeaseLoss own = outerLoss != null
                     ? outerLoss
                     : lossOfTurn(
-                            "the outer lease was released while this re-entry was running; let the outer work wait for"
-                                    + " the calls that it starts",
+                            "the outer lease was released while this nested call was running; make the outer work"
+                                    + " wait for the calls that it starts",
                             null);
             running.loss = own;
             running.state = Turn.State.ENDED;

@@ -83,8 +83,9 @@ final class TurnWrites implements TurnState {
                     return "the nested call that makes this write has lost its lease";
                 }
                 if (each.level().latest != each) {
-                    return "the re-entry that makes this write has ended, and a later one has started; let a re-entry"
-                            + " wait for its writes, or let the late code take the lock itself";
+                    return "this write belongs to a nested call that has already returned, and a later one has"
+                            + " started; make each nested call wait for its writes, or take the lock again for this"
+                            + " write";
                 }
             }
             return null;

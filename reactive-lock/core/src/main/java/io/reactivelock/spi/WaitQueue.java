@@ -44,7 +44,7 @@ public interface WaitQueue {
      * <p>The backend answers through {@link #signals} with a {@link WaitSignal.Heartbeat}, or with a
      * {@link WaitSignal.Recheck} if it may have dropped this client's waiters. If neither arrives, every waiter tries
      * again. On a heartbeat, the backend also hands off locks that became free without a release, for example because a
-     * waiter died during its turn.
+     * waiter died before it claimed the lock.
      *
      * @return a {@code Mono} that sends one heartbeat per subscription and completes with the reply, or empty if each
      *     waiter must check for itself. The result never changes

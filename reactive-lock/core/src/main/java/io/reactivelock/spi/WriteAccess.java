@@ -6,9 +6,9 @@ import java.util.function.UnaryOperator;
 import reactor.core.publisher.Mono;
 
 /**
- * The last known state of a client's permission to write, for a driver that repeats requests without telling.
+ * The last known state of a client's permission to write, for a driver that silently retries requests.
  *
- * <p>A server can apply a request and deny its repeat, if the permission ends in between. A denial that follows an
+ * <p>A server can apply a request and deny its retry, if the permission is revoked in between. A denial that follows an
  * accepted write is therefore an unknown outcome. Any other denial stays as it is, so that a wrong configuration fails
  * at once, and a withdrawn permission at the next call. (A12)
  *

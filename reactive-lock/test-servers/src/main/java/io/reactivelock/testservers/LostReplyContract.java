@@ -58,8 +58,7 @@ public interface LostReplyContract {
     }
 
     @Test
-    @DisplayName(
-            "A12, C3: a release with a lost reply yields true or an unknown outcome, and its repeat frees the lock")
+    @DisplayName("A12, C3: a release with a lost reply yields true or an unknown outcome, and its retry frees the lock")
     default void reportsTheEffectOfARelease() {
         LostReplies series = new LostReplies(proxy(), refusals());
         series.run(() -> releaseOnce(backend(), direct()));
@@ -84,7 +83,9 @@ public interface LostReplyContract {
             Mono<Boolean> rivalTakes = takes(rival, name, LockBackendContract.newHolder());
             Lease lease = outcome.get();
             if (lease != null) {
-                assertThat(await(rivalTakes)).as("a rival gets the held lock").isFalse();
+                assertThat(await(rivalTakes))
+                        .as("another client gets the held lock")
+                        .isFalse();
                 assertThat(await(lease.release())).as("the release").isTrue();
             } else if (!isUnknown(outcome)) {
                 assertThat(outcome.isOnError()).as("a free lock is not busy").isTrue();

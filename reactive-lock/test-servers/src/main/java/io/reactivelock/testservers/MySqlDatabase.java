@@ -62,7 +62,7 @@ public record MySqlDatabase(String host, int port, String name, String username,
         return jdbcAddress() + "&user=" + username + "&password=" + password;
     }
 
-    /** {@return the URI for the MySQL client of Vert.x} */
+    /** {@return the URI for the Vert.x MySQL client} */
     public String vertxUri() {
         return "mysql://" + location();
     }

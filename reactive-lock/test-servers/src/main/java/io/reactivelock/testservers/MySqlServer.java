@@ -172,7 +172,7 @@ public final class MySqlServer implements AutoCloseable {
     }
 
     /**
-     * {@return a new empty database, with a new user who has all rights on this database and no others} Both stay
+     * {@return a new empty database, with a new user who has all privileges on this database and no others} Both stay
      * until the server's data is deleted.
      */
     public MySqlDatabase newDatabase() {
@@ -182,18 +182,18 @@ public final class MySqlServer implements AutoCloseable {
     }
 
     /**
-     * Creates a user who has rights on one database only.
+     * Creates a user who has privileges on one database only.
      *
      * @param database a database of this server
-     * @param rights the rights as in {@code GRANT}, such as {@code SELECT, EXECUTE}
+     * @param privileges the privileges as in {@code GRANT}, such as {@code SELECT, EXECUTE}
      * @return the same database with the new user
      */
-    public MySqlDatabase newUser(MySqlDatabase database, String rights) {
+    public MySqlDatabase newUser(MySqlDatabase database, String privileges) {
         String user = uniqueName();
         direct().root
                 .execute(
                         "CREATE USER '" + user + "'@'%' IDENTIFIED BY '" + PASSWORD + "'",
-                        "GRANT " + rights + " ON `" + database.name() + "`.* TO '" + user + "'@'%'");
+                        "GRANT " + privileges + " ON `" + database.name() + "`.* TO '" + user + "'@'%'");
         MySqlDatabase granted = new MySqlDatabase(host(), port(), database.name(), user, PASSWORD);
         // the first login puts the password into MySQL's cache
         granted.at(direct().host(), direct().port()).execute();

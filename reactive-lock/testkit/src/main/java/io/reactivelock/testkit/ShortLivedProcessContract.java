@@ -42,7 +42,7 @@ public interface ShortLivedProcessContract extends LockBackendContract {
         Duration pause = leaseTime();
         do {
             assertThat(Duration.ofNanos(time().nanos() - sent))
-                    .as("the time for which each process has skipped the expired lock in silence")
+                    .as("the time for which each process has silently skipped the expired lock")
                     .isLessThan(Duration.ofMinutes(2));
             time().await(Mono.delay(pause, time().scheduler()));
             pause = Duration.ofSeconds(4);

@@ -126,8 +126,8 @@ public final class VertxFencingGuard {
      * statement, which changes nothing and needs no privileges on them.
      *
      * <p>An object can be missing before the first {@link #createSchema} or after a library upgrade. The call then
-     * fails with a permanent {@link FencingGuardException} that names the object and the remedy. A transient failure
-     * means that the database did not reply, and says nothing about the schema.
+     * fails with a permanent {@link FencingGuardException} that names the object and how to install it. A transient
+     * failure means that the database did not reply, and says nothing about the schema.
      *
      * @return a future that completes if nothing is missing
      */

@@ -62,7 +62,7 @@ public final class VertxLockPage implements Handler<HttpServerRequest> {
      * authentication handlers of Vert.x Web do. This call resumes it.
      *
      * @param request the request, with its body unread
-     * @param viewer the rights of the caller
+     * @param viewer the caller's permissions
      */
     public void handle(HttpServerRequest request, PageViewer viewer) {
         handle(request, viewer, null);
@@ -73,7 +73,7 @@ public final class VertxLockPage implements Handler<HttpServerRequest> {
      * which is right with and without a {@code BodyHandler}.
      *
      * @param request the request
-     * @param viewer the rights of the caller
+     * @param viewer the caller's permissions
      * @param body the request's body, or null if it is unread
      */
     public void handle(HttpServerRequest request, PageViewer viewer, @Nullable Buffer body) {

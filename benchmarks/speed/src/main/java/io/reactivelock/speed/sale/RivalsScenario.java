@@ -39,7 +39,7 @@ public final class RivalsScenario implements Scenario {
 
     @Override
     public String title() {
-        return "A blocking sale on " + lineup.product().title() + " beside its rivals";
+        return "A blocking sale on " + lineup.product().title() + " compared with other libraries";
     }
 
     @Override

@@ -55,7 +55,7 @@ import reactor.util.context.Context;
 /** The rules for transactions in turns that the generated programs cannot judge. (A19, A20) */
 @Tag("nightly")
 class TransactionsInTurnsTest {
-    private static final String OUTDATED = "its snapshot is older than the commit of an earlier re-entry";
+    private static final String OUTDATED = "its snapshot is older than the commit of an earlier nested call";
 
     @Nested
     class OnPostgres extends OnServer {
@@ -337,7 +337,7 @@ class TransactionsInTurnsTest {
             assertThatThrownBy(
                             () -> Patience.await("the sales", shop.guardOf(sale).withLock(shop.locks, request, both)))
                     .isInstanceOf(LeaseLostException.class)
-                    .hasMessageContaining("an earlier re-entry has an unknown outcome");
+                    .hasMessageContaining("an earlier nested call has an unknown outcome");
             assertThat(errors).hasSize(1);
         }
 

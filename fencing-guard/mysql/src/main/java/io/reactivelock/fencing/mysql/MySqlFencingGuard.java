@@ -17,7 +17,8 @@ import java.util.Objects;
  *   <li>Timeouts are rounded up to whole seconds. Calls for several resources take one round trip for each.
  *   <li>{@code check} changes no setting of the session, and cannot see whether it is inside a savepoint. Enforced
  *       tables accept the caller's transaction only while that caller has set {@code @fencing_guard_check}.
- *   <li>An {@code advance} ends the session of an earlier holder that is idle in its transaction after its lease.
+ *   <li>An {@code advance} terminates an earlier holder's session if it is still idle in its transaction after its
+ *       lease has ended.
  *   <li>Guarded tables must use InnoDB. An enforced table does not reject TRUNCATE or the cascade of a foreign key.
  * </ul>
  *

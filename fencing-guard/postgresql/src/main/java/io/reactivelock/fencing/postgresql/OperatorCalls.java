@@ -14,8 +14,8 @@ import java.util.Optional;
 
 /**
  * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}, for drivers. Send them in
- * auto-commit. {@code fenceOff}, {@code highestToken} and {@code blocker} use no function of the schema, so they need no
- * upgrade. The methods send nothing, and throw immediately for invalid arguments. Thread-safe.
+ * auto-commit. {@code fenceOff}, {@code highestToken} and {@code blocker} use no function of the schema, so they need
+ * no upgrade. The methods send nothing, and throw immediately for invalid arguments. Thread-safe.
  */
 public final class OperatorCalls {
     private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) " + parameter(1, "text");
@@ -54,13 +54,13 @@ public final class OperatorCalls {
     }
 
     /**
-     * Returns the call that ends an earlier holder's session, if it has locked the fence and has stopped in the middle
-     * of a request or a reply. Only a holder whose lease is valid may send it. The call ends nobody if the database has
-     * the routine {@code fencing_guard_ends_no_session()}.
+     * Returns the call that terminates an earlier holder's session, if it has locked the fence and has stopped in the
+     * middle of a request or a reply. Only a holder whose lease is valid may send it. The call terminates no session if
+     * the database has the routine {@code fencing_guard_ends_no_session()}.
      *
      * @param resource the resource
      * @param token the token of the valid lease
-     * @return the call, to send in auto-commit; a warning names the ended session
+     * @return the call, to send in auto-commit; a warning names the terminated session
      */
     public static FenceCall endStuck(String resource, FencingToken token) {
         return new FenceCall(
@@ -102,7 +102,8 @@ public final class OperatorCalls {
     }
 
     /**
-     * Returns the call that finds the session for which {@link #awaitFirstUse} has waited. Send it after a lock timeout.
+     * Returns the call that finds the session for which {@link #awaitFirstUse} has waited. Send it after a lock
+     * timeout.
      *
      * @param resource the protected resource
      * @return the call; its result is one row with a text for {@link #blocked}
@@ -159,7 +160,7 @@ public final class OperatorCalls {
         // an entered transaction locks no row, and only the server's message names its session and the remedy
         String remedy = blocker.isEmpty()
                 ? (cause == null ? "" : " (" + cause.getMessage() + ")")
-                : ", or end its session (" + blocker + ")";
+                : ", or terminate its session (" + blocker + ")";
         return new FencingGuardException(
                 Kind.TRANSIENT,
                 call.what() + ": a transaction on this resource outlasted the lock timeout; try again" + remedy,

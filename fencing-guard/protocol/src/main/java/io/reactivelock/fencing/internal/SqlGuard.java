@@ -147,8 +147,8 @@ public final class SqlGuard<C> {
 
     /** Adds advice, because no retry helps if the advance waits for the caller's own transaction. */
     private static FencingGuardException withNestedCheckAdvice(FencingGuardException failure) {
-        String message = failure.getMessage() + "; an earlier re-entry has checked a transaction that may still be"
-                + " open: if it spans several re-entries, check it under the outer lease instead";
+        String message = failure.getMessage() + "; an earlier nested call has checked a transaction that may still be"
+                + " open: if it spans several nested calls, check it under the outer lease instead";
         boolean isTransient = failure.kind() == FencingGuardException.Kind.TRANSIENT;
         return isTransient ? new FencingGuardException(failure.kind(), message, failure) : failure;
     }

@@ -133,9 +133,9 @@ final class TransactionTurns {
                     ? Mono.error(new FencingGuardException(
                             Kind.PERMANENT,
                             description
-                                    + ": its snapshot is older than the commit of an earlier re-entry, so it would read"
-                                    + " outdated rows; take the lock before the transaction's first read, or use READ"
-                                    + " COMMITTED",
+                                    + ": its snapshot is older than the commit of an earlier nested call, so it would"
+                                    + " read outdated rows; take the lock before the transaction's first read, or use"
+                                    + " READ COMMITTED",
                             null))
                     : Mono.empty();
         });

@@ -125,7 +125,7 @@ public final class KubernetesLockBackend extends DelegatingLockBackend {
         return ping();
     }
 
-    /** Checks that the server replies and accepts the token. Needs no right to a Lease. */
+    /** Checks that the server replies and accepts the token. Needs no permissions on Leases. */
     @Override
     public Mono<Void> ping() {
         return api.ping();

@@ -209,7 +209,7 @@ final class LeaseApi {
 
     private String describe(Verb verb, HttpResponse<String> response) {
         String advice = switch (response.statusCode()) {
-            case FORBIDDEN -> "; docs/stores/kubernetes.md lists the rights that the account needs";
+            case FORBIDDEN -> "; docs/stores/kubernetes.md lists the permissions that the account needs";
             case TOO_MANY_REQUESTS -> "; " + THROTTLED;
             default -> "";
         };

@@ -20,8 +20,8 @@ import reactor.core.publisher.Mono;
  * revocation. Every request but the first has a query. A host that cannot stream answers a request that accepts {@code
  * text/event-stream} with status 204, and the browser polls.
  *
- * <p>The host authenticates each request, and states its rights in a {@link PageViewer}. The JSON is private to the
- * page, and can change in any version.
+ * <p>The host authenticates each request, and states the caller's permissions in a {@link PageViewer}. The JSON is
+ * private to the page, and can change in any version.
  *
  * <p>Create one page for each store, because its viewers share one pass over the locks. The page stops reading the
  * store a few seconds after the last viewer has left, so it needs no closing. Replies arrive on the threads of the
@@ -73,9 +73,9 @@ public final class LockPage {
      * Cancelling stops a read, but a revocation goes on.
      *
      * @param request the request
-     * @param viewer the rights of the request
+     * @param viewer the caller's permissions
      * @return the reply; never empty. Its status is 202 for a revocation that is still running, 400 for bad input, 403
-     *     for a missing right, 502 for a failure of the store or the guard, and 503 for too many requests
+     *     for a missing permission, 502 for a failure of the store or the guard, and 503 for too many requests
      */
     public Mono<PageReply> respond(PageRequest request, PageViewer viewer) {
         Objects.requireNonNull(request, "request");

@@ -6,7 +6,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The rights of one request to a {@link LockPage}, as its host has decided them. Immutable and thread-safe. */
+/** The permissions that the host grants to one request for a {@link LockPage}. Immutable and thread-safe. */
 @CheckReturnValue
 public final class PageViewer {
     private static final String MASK = "******";
@@ -40,7 +40,7 @@ public final class PageViewer {
     }
 
     /**
-     * Returns this viewer with the right to revoke.
+     * Returns this viewer with permission to revoke locks.
      *
      * @param operator the name for the log and other operators: 1 to 200 characters, without control characters
      * @return the new viewer

@@ -42,7 +42,7 @@ public final class ClientInternals {
     private static final HiddenPart OPTIONS =
             part("its options", "the guard needs more round trips, and borrows its second connection from the pool");
     private static final HiddenPart EVENT_LOOP =
-            part("its event loop", "the pool may lend a connection again that the guard has just closed");
+            part("its event loop", "the pool may hand out a connection that the guard has just closed");
     private static final HiddenPart SIZE =
             part("its size", "requests with an idempotency key can take all connections unless you set maxRunning");
 

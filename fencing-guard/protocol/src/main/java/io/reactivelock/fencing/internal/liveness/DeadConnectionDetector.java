@@ -168,7 +168,7 @@ public final class DeadConnectionDetector {
             giveUp(silence, silence.isLeaseLost() ? "its lease is lost" : atLimit);
         } else if (silence.sinceActivity() >= WARN_AFTER_TICKS && !hasWarned.getAndSet(true)) {
             LOG.warn(
-                    "A database call under a lock has shown no sign of life for {} s. The guard cannot tell whether it"
+                    "A database call under a lock has shown no activity for {} s. The guard cannot tell whether it"
                             + " is slow or its connection is dead, and {}. Check the pool, the network and the server."
                             + " Set silenceLimit above the time of your slowest healthy call.",
                     WARN_AFTER_TICKS,

@@ -33,7 +33,7 @@ record MySqlPrivileges(MySqlErrors errors) {
             new Privilege(
                     "DELETE on fencing_guard_operation",
                     "DELETE FROM fencing_guard_operation",
-                    "the cleaning of old operation ids"));
+                    "the cleanup of old operation ids"));
 
     /**
      * Lists up to five routines that run as another user, unless the guard terminates sessions as an administrator.
@@ -78,7 +78,7 @@ record MySqlPrivileges(MySqlErrors errors) {
                 .filter(routines -> !routines.isEmpty())
                 .doOnNext(routines -> Loggers.getLogger(MySqlPrivileges.class)
                         .warn(
-                                "The routines {} run as another user, so the next holder may lack the right to end a"
+                                "The routines {} run as another user, so the next holder may be unable to terminate a"
                                         + " session that has lost its lock inside one. If you call them under a lock,"
                                         + " let fencing_guard_end_entry run as an administrator; see"
                                         + " docs/fencing-mysql.md",

@@ -90,8 +90,7 @@ public final class JdbcConnections {
             quietly(() -> physical.abort(Runnable::run));
         }
         HiddenPart.logOnce("A connection of " + source.getClass().getName() + " had to be closed, and this library"
-                + " cannot tell whether that pool has dropped it. Let the pool validate each connection before it lends"
-                + " it.");
+                + " cannot tell whether that pool has dropped it. Make the pool validate connections on borrow.");
         return false;
     }
 

@@ -34,7 +34,7 @@ public final class KnownPools {
     private static final HiddenPart LOGIN = new HiddenPart(
             "its login", "the guard borrows its second connection, which an exhausted pool delays", ADVICE);
     private static final HiddenPart ENTRIES =
-            new HiddenPart("its entries", "it may lend a connection that this library has ended", ADVICE);
+            new HiddenPart("its entries", "it may hand out a connection that this library has closed", ADVICE);
 
     private KnownPools() {}
 

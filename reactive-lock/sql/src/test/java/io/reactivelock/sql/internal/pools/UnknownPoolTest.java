@@ -18,7 +18,7 @@ import reactor.util.Loggers;
 /** The guard for JDBC tests the known pools, on real servers. */
 @ChangesJvm("replaces the loggers")
 class UnknownPoolTest {
-    private static final String WARNING = "Let the pool validate each connection";
+    private static final String WARNING = "Make the pool validate connections";
 
     private final List<String> calls = new ArrayList<>();
     private final TestLogger log = new TestLogger();
