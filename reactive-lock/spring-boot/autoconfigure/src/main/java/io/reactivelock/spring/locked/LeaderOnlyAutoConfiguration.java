@@ -3,6 +3,8 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.LockClient;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.internal.leader.ElectionRegistry;
+import io.reactivelock.spring.internal.scheduling.GracefulLifecycle;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.Advisor;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
@@ -50,20 +52,20 @@ public final class LeaderOnlyAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LeaderTerms reactiveLockLeaderTerms(ConfigurableListableBeanFactory beans) {
-        return new LeaderTerms(beans);
+    static ElectionRegistry reactiveLockLeaderTerms(ConfigurableListableBeanFactory beans) {
+        return new ElectionRegistry(beans);
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LeaderHandover reactiveLockLeaderHandover(LeaderTerms terms) {
-        return new LeaderHandover(terms);
+    static GracefulLifecycle reactiveLockLeaderHandover(ElectionRegistry registry) {
+        return registry.createEarlyHandover();
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static DefaultPointcutAdvisor leaderOnlyAdvisor(LeaderTerms terms) {
-        MethodInterceptor advice = terms::invoke;
+    static DefaultPointcutAdvisor leaderOnlyAdvisor(ElectionRegistry registry) {
+        MethodInterceptor advice = registry.createInterceptor();
         DefaultPointcutAdvisor advisor =
                 new DefaultPointcutAdvisor(new AnnotationMatchingPointcut(null, LeaderOnly.class, true), advice);
         advisor.setOrder(ORDER);

@@ -6,6 +6,14 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.StrippingBindHandler;
+import io.reactivelock.spring.internal.aop.AdvancingClients;
+import io.reactivelock.spring.internal.aop.LockedAnnotations;
+import io.reactivelock.spring.internal.aop.LockedMethodInterceptor;
+import io.reactivelock.spring.internal.aop.LockedRuntimeHints;
+import io.reactivelock.spring.internal.scheduling.PeriodicJobRegistry;
+import io.reactivelock.spring.internal.transaction.BlockingTransactionPolicy;
+import io.reactivelock.spring.internal.transaction.ReactiveTransactionPolicy;
+import io.reactivelock.spring.internal.transaction.TransactionCompletionTracker;
 import io.reactivelock.spring.locked.ProxyChecker.EarlyBeanChecker;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.springframework.aop.Advisor;
@@ -13,6 +21,7 @@ import org.springframework.aop.config.AopConfigUtils;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -40,7 +49,7 @@ import org.springframework.transaction.reactive.TransactionSynchronizationManage
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @EnableConfigurationProperties(LockedProperties.class)
 @Import(LockedAutoConfiguration.AutoProxy.class)
-@ImportRuntimeHints(LockedHints.class)
+@ImportRuntimeHints(LockedRuntimeHints.class)
 @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
 public final class LockedAutoConfiguration {
     /** Called by Spring. */
@@ -48,14 +57,14 @@ public final class LockedAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static LockedMethodInterceptor lockedMethods(ConfigurableListableBeanFactory beans, PeriodicJobs jobs) {
+    static LockedMethodInterceptor lockedMethods(ConfigurableListableBeanFactory beans, PeriodicJobRegistry jobs) {
         return new LockedMethodInterceptor(beans, jobs);
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static PeriodicJobs lockedPeriodicJobs(ConfigurableListableBeanFactory beans) {
-        return new PeriodicJobs(beans);
+    static PeriodicJobRegistry lockedPeriodicJobs(ConfigurableListableBeanFactory beans) {
+        return new PeriodicJobRegistry(beans);
     }
 
     /** Binds the order manually, because the advisor is created before property beans can be bound. */
@@ -77,8 +86,8 @@ public final class LockedAutoConfiguration {
     @Bean
     @Lazy(false)
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static RetryOrder lockedRetryOrder(ConfigurableListableBeanFactory beans, Environment environment) {
-        return new RetryOrder(beans, order(environment));
+    static RetryOrderChecker lockedRetryOrder(ConfigurableListableBeanFactory beans, Environment environment) {
+        return new RetryOrderChecker(beans, order(environment));
     }
 
     @Bean
@@ -99,7 +108,7 @@ public final class LockedAutoConfiguration {
         return new EarlyBeanChecker();
     }
 
-    /** Registrar that works like Spring's own, so that all annotations share one auto-proxy creator. */
+    /** Registers the auto-proxy creator that is shared with Spring's own annotations. */
     static final class AutoProxy implements ImportBeanDefinitionRegistrar {
         @Override
         public void registerBeanDefinitions(AnnotationMetadata metadata, BeanDefinitionRegistry registry) {
@@ -110,22 +119,22 @@ public final class LockedAutoConfiguration {
     @Configuration(proxyBeanMethods = false)
     @ConditionalOnClass(BlockingLockClient.class)
     static class Blocking {
-        /** The annotations use this client even if the application defines another, which is injected instead. */
-        @Bean(BlockingScope.CLIENT)
+        /** Annotated methods always use this client. An application's own client takes precedence for injection. */
+        @Bean(LockedMethodInterceptor.BLOCKING_CLIENT)
         @Lazy
         @Fallback
         static BlockingLockClient blockingLockClient(LockClient locks) {
-            return BlockingLockClient.create(preparing(locks));
+            return BlockingLockClient.create(transactionAware(locks));
         }
 
         @Bean
         @Lazy
         static AdvancingClients reactiveLockAdvancingClients(LockClient locks, ObjectProvider<LockBackend> backends) {
-            return new AdvancingClients(preparing(locks), backends.getIfUnique());
+            return new AdvancingClients(transactionAware(locks), backends.getIfUnique());
         }
 
-        private static LockClient preparing(LockClient locks) {
-            return OptionalClasses.TRANSACTIONS ? ThreadPreparingLockClient.of(locks) : locks;
+        private static LockClient transactionAware(LockClient locks) {
+            return OptionalClasses.TRANSACTIONS ? BlockingTransactionPolicy.enforceOn(locks) : locks;
         }
     }
 
@@ -135,14 +144,14 @@ public final class LockedAutoConfiguration {
     static class Transactions {
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static OutsideTransactionLockClient.PostProcessor outsideTransactionPostProcessor() {
-            return new OutsideTransactionLockClient.PostProcessor();
+        static BeanPostProcessor outsideTransactionPostProcessor() {
+            return ReactiveTransactionPolicy.lockClientPostProcessor();
         }
 
         @Bean
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-        static TransactionEvents lockedTransactionEvents() {
-            return new TransactionEvents();
+        static TransactionCompletionTracker lockedTransactionEvents() {
+            return new TransactionCompletionTracker();
         }
     }
 }

@@ -1,6 +1,12 @@
 /**
- * Implementation of {@link io.reactivelock.spring.Locked} and {@link io.reactivelock.spring.LeaderOnly}: annotation
- * lookup, startup checks and advice.
+ * Auto-configuration of {@link io.reactivelock.spring.Locked} and {@link io.reactivelock.spring.LeaderOnly}.
+ *
+ * <p>Each auto-configuration registers one advisor. By default, leadership is checked first, then the lock is acquired,
+ * and then the transaction begins. {@code ProxyChecker}, {@code JdkProxyChecker} and {@code RetryOrderChecker} verify
+ * at startup that the advice applies, and in a safe order.
+ *
+ * <p>The advice is implemented in {@code internal.aop}, which is the place to start reading, and in
+ * {@code internal.leader}.
  */
 @NullMarked
 package io.reactivelock.spring.locked;

@@ -10,9 +10,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import reactor.core.publisher.Mono;
 
 /** A guard that only records each advance in a list. */
-final class AdvanceLog implements FencingGuard {
-    final List<String> advanced = new CopyOnWriteArrayList<>();
-    final AtomicInteger refusals = new AtomicInteger();
+public final class AdvanceLog implements FencingGuard {
+    public final List<String> advanced = new CopyOnWriteArrayList<>();
+    public final AtomicInteger refusals = new AtomicInteger();
 
     @Override
     public Mono<Void> advance(String resource, FencingToken token) {

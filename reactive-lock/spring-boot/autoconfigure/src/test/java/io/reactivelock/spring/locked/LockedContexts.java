@@ -22,12 +22,12 @@ import org.springframework.context.annotation.Configuration;
 import reactor.core.publisher.Mono;
 
 /** Small applications with locks in memory. */
-final class LockedContexts {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
+public final class LockedContexts {
+    public static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private LockedContexts() {}
 
-    static ApplicationContextRunner withoutLocks() {
+    public static ApplicationContextRunner withoutLocks() {
         return new ApplicationContextRunner()
                 .withConfiguration(AutoConfigurations.of(
                         PropertyPlaceholderAutoConfiguration.class,
@@ -36,24 +36,24 @@ final class LockedContexts {
                         LockedAutoConfiguration.class));
     }
 
-    static ApplicationContextRunner withLocks() {
+    public static ApplicationContextRunner withLocks() {
         return withoutLocks().withUserConfiguration(InMemoryLocks.class);
     }
 
     /** {@return the name of the innermost lease, or "none"} */
-    static Mono<String> leaseName() {
+    public static Mono<String> leaseName() {
         return Mono.deferContextual(
                 context -> Mono.just(Lease.current(context).map(Lease::name).orElse("none")));
     }
 
     /** {@return the token of the innermost lease} */
-    static Mono<Long> token() {
+    public static Mono<Long> token() {
         return Mono.deferContextual(context ->
                 Mono.just(Lease.current(context).orElseThrow().token().value()));
     }
 
     @Configuration(proxyBeanMethods = false)
-    static class InMemoryLocks {
+    public static class InMemoryLocks {
         @Bean
         InMemoryLockBackend backend() {
             return InMemoryLockBackend.create();
@@ -78,8 +78,8 @@ final class LockedContexts {
     }
 
     /** Records the outcome of each acquire. */
-    static final class LockEvents implements LockObserver {
-        final List<String> all = new CopyOnWriteArrayList<>();
+    public static final class LockEvents implements LockObserver {
+        public final List<String> all = new CopyOnWriteArrayList<>();
 
         @Override
         public void acquireGranted(Acquire acquire, Lease lease, GrantPath path) {

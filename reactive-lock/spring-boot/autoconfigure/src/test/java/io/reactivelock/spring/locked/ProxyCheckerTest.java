@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.aop.InvalidLockedException;
 import io.reactivelock.spring.locked.elsewhere.CashBook;
 import jakarta.annotation.PostConstruct;
 import java.lang.annotation.Retention;
@@ -208,8 +209,8 @@ class ProxyCheckerTest {
 
     @ParameterizedTest
     @MethodSource("unproxied")
-    @DisplayName("fails the startup with the cause and a remedy")
-    void failsTheStartupWithCauseAndRemedy(Class<?> configuration, String why, String otherwise) {
+    @DisplayName("fails startup with the cause and a fix")
+    void failsStartupWithCauseAndAction(Class<?> configuration, String why, String otherwise) {
         application().withUserConfiguration(configuration).run(context -> {
             InvalidLockedException refusal = refusal(context);
             assertThat(refusal)
@@ -377,7 +378,7 @@ class ProxyCheckerTest {
     }
 
     @Test
-    @DisplayName("fails the startup in a class that cannot be proxied")
+    @DisplayName("fails startup in a class that cannot be proxied")
     void rejectsAFinalClassUnlessAnInterfaceIsProxied() {
         application()
                 .withBean(FinalClass.class)
@@ -401,7 +402,7 @@ class ProxyCheckerTest {
     }
 
     @Test
-    @DisplayName("fails the startup without the module for leader election")
+    @DisplayName("fails startup without the module for leader election")
     void namesTheMissingRecipesModule() {
         withLocks()
                 .withClassLoader(new FilteredClassLoader(LeaderElection.class))

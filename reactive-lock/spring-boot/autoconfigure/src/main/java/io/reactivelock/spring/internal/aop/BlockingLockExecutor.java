@@ -1,0 +1,106 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.BlockingLockClient.Work;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.GrantRetry;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.OptionalClasses;
+import io.reactivelock.spring.internal.pools.FencedPools;
+import io.reactivelock.spring.internal.transaction.TestTransactionFence;
+import java.time.Duration;
+import java.util.Optional;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs blocking work under one lock. Requires {@code reactive-lock-blocking}.
+ *
+ * @param guard emits the guard, or completes empty if the work is unfenced
+ * @param isGuardNamed whether the annotation names its guard, in which case other databases ignore the lease
+ * @param pools null if the application has no fenced pools
+ */
+record BlockingLockExecutor(
+        BlockingLockClient locks,
+        AdvancingClients advancing,
+        Locked.OnBusy onBusy,
+        Mono<FencingGuard> guard,
+        boolean isGuardNamed,
+        @Nullable FencedPools pools) {
+
+    private static final boolean HAS_JDBC = OptionalClasses.has("io.reactivelock.fencing.jdbc.JdbcFencingGuard")
+            && OptionalClasses.has("org.springframework.jdbc.datasource.ConnectionHolder");
+
+    /**
+     * @throws IllegalArgumentException if the annotation needs a guard that is missing or ambiguous
+     */
+    static BlockingLockExecutor of(MergedAnnotation<Locked> annotation, BeanFactory beans) {
+        BlockingLockClient locks = beans.getBean(LockedMethodInterceptor.BLOCKING_CLIENT, BlockingLockClient.class);
+        AdvancingClients advancing = beans.getBean(AdvancingClients.class);
+        Locked.OnBusy onBusy = LockedAnnotations.onBusy(annotation);
+        if (!LockedAnnotations.isFenced(annotation)) {
+            return new BlockingLockExecutor(locks.unfenced(), advancing, onBusy, Mono.empty(), false, null);
+        }
+        Mono<FencingGuard> guard = GuardResolver.resolve(annotation, beans);
+        boolean isGuardNamed = !annotation.getString("guard").isEmpty();
+        FencedPools pools = beans.getBeanProvider(FencedPools.class).getIfAvailable();
+        return new BlockingLockExecutor(locks, advancing, onBusy, guard, isGuardNamed, pools);
+    }
+
+    /** Returns the result of the work, or empty if it was skipped. */
+    Optional<Object> execute(LockRequest request, Work<Optional<Object>, Throwable> work) throws Throwable {
+        BlockingCalls.requireBlockingThread("A blocking @Locked method");
+        FencingGuard activeGuard = BlockingCalls.awaitUninterruptibly(guard).orElse(null);
+        if (activeGuard == null) {
+            return execute(locks, request, work);
+        }
+        if (HAS_JDBC && TestTransactionFence.appliesTo(activeGuard)) {
+            return execute(
+                    locks.unfenced(),
+                    TestTransactionFence.aboveFence(request, activeGuard),
+                    TestTransactionFence.withTokenCheck(work, activeGuard));
+        }
+        // On JDBC, the fence advances on the work's own connection, because the pool may have no second one.
+        boolean advancesLater =
+                activeGuard.fence() instanceof DataSource && (pools == null || pools.advancesAtFirstStatement());
+        BlockingLockClient client =
+                advancesLater ? advancing.of(activeGuard, pools).orElse(locks) : locks.guard(activeGuard);
+        return execute(isGuardNamed ? client.fencedOnlyBy(activeGuard) : client, request, work);
+    }
+
+    private Optional<Object> execute(
+            BlockingLockClient client, LockRequest request, Work<Optional<Object>, Throwable> work) throws Throwable {
+        if (onBusy == Locked.OnBusy.WAIT) {
+            return client.withLock(request, work);
+        }
+        Optional<Optional<Object>> result = client.tryWithLock(request, work);
+        if (result.isEmpty() && onBusy == Locked.OnBusy.FAIL) {
+            throw new LockTimeoutException(request.name(), Duration.ZERO, null);
+        }
+        return result.flatMap(value -> value);
+    }
+
+    /**
+     * Advances the fence now instead of at the first statement. Does nothing inside a transaction, where waiting for a
+     * second connection could deadlock the pool.
+     */
+    Mono<Void> deferredAdvance(LockRequest request, Lease lease) {
+        FencedPools fenced = pools;
+        if (fenced == null || !HAS_JDBC || TransactionSynchronizationManager.isActualTransactionActive()) {
+            return Mono.empty();
+        }
+        return guard.filter(activeGuard ->
+                        !lease.hasAdvanced(activeGuard.fence()) && AdvancingClients.isFenced(activeGuard, fenced))
+                .flatMap(activeGuard -> activeGuard
+                        .advance(lease.name(), lease.token())
+                        .onErrorMap(GrantRetry.first(request, activeGuard.options())::advanceFailed));
+    }
+}

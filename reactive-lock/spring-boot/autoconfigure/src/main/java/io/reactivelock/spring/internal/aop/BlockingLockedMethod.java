@@ -1,0 +1,70 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.recipes.internal.BlockingJob;
+import io.reactivelock.spring.internal.aop.InvocationLocks.LockAttribute;
+import io.reactivelock.spring.internal.orm.OrmSessions;
+import io.reactivelock.spring.internal.scheduling.PeriodicJob;
+import io.reactivelock.spring.internal.transaction.BlockingTransactionPolicy;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.expression.BeanResolver;
+import reactor.core.publisher.Mono;
+
+/**
+ * A blocking {@code @Locked} method. Acquires its locks and invokes the target on the calling thread.
+ *
+ * @param job null unless the method runs once per period
+ * @param policy null if spring-tx is absent
+ */
+record BlockingLockedMethod(
+        BlockingReturnType returnType,
+        List<LockAttribute<BlockingLockExecutor>> attributes,
+        BeanResolver beans,
+        FenceUsageTracker tracker,
+        @Nullable PeriodicJob job,
+        @Nullable BlockingTransactionPolicy policy)
+        implements LockedMethod {
+    @Override
+    public @Nullable Object invoke(ProxyMethodInvocation call) throws Throwable {
+        InvocationLocks<BlockingLockExecutor> locks = new InvocationLocks<>(attributes, call, beans);
+        return returnType.orEmpty(
+                policy == null
+                        ? lockAndProceed(call, locks, 0)
+                        : policy.around(call, () -> lockAndProceed(call, locks, 0)));
+    }
+
+    private Optional<Object> lockAndProceed(
+            ProxyMethodInvocation call, InvocationLocks<BlockingLockExecutor> locks, int index) throws Throwable {
+        if (index < locks.size()) {
+            BlockingLockExecutor executor = locks.executor(index);
+            LockRequest request = locks.request(index);
+            if (job == null) {
+                return executor.execute(request, lease -> lockAndProceed(call, locks, index + 1));
+            }
+            ThreadLeases.Call<Optional<Object>, Throwable> work = () -> lockAndProceed(call, locks, index + 1);
+            Function<Lease, Mono<Void>> advance = lease -> executor.deferredAdvance(request, lease);
+            return new BlockingJob<Throwable>(job.runner(), executor::execute, advance, request, work).run();
+        }
+        if (policy == null) {
+            return tracker.track(() -> returnType.proceed(call));
+        }
+        BlockingTransactionPolicy.onLocksAcquired();
+        try {
+            return tracker.track(() -> {
+                Optional<Object> value = returnType.proceed(call);
+                OrmSessions.flushBeforeRelease();
+                return value;
+            });
+        } finally {
+            if (ThreadLeases.all().size() == locks.size()) { // otherwise an enclosing call may still need them
+                OrmSessions.returnConnections();
+            }
+        }
+    }
+}

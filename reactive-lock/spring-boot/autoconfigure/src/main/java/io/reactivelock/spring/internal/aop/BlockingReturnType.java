@@ -1,0 +1,63 @@
+package io.reactivelock.spring.internal.aop;
+
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.concurrent.Future;
+import java.util.stream.BaseStream;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.core.KotlinDetector;
+import org.springframework.core.ReactiveAdapterRegistry;
+import org.springframework.util.ClassUtils;
+
+/** The return type of a blocking method, whose work must be complete when it returns. */
+public record BlockingReturnType(Class<?> type) {
+    public static boolean isBlocking(Method method) {
+        return !KotlinDetector.isSuspendingFunction(method) && !isReactive(method.getReturnType());
+    }
+
+    /**
+     * @throws IllegalArgumentException if the type is lazy or asynchronous, or the blocking client is absent
+     */
+    static BlockingReturnType of(Method method) {
+        Class<?> type = method.getReturnType();
+        if (isLazyOrAsync(type)) {
+            throw new IllegalArgumentException(
+                    "it returns " + type.getName() + ", whose work would continue after the lock is released");
+        }
+        if (!ClassUtils.isPresent(
+                "io.reactivelock.blocking.BlockingLockClient", BlockingReturnType.class.getClassLoader())) {
+            throw new IllegalArgumentException("it returns " + type.getName()
+                    + ", and a blocking method needs reactive-lock-spring-boot-starter-jdbc, fencing-guard-jdbc or"
+                    + " reactive-lock-blocking");
+        }
+        return new BlockingReturnType(type);
+    }
+
+    private static boolean isReactive(Class<?> type) {
+        return ReactiveAdapterRegistry.getSharedInstance().getAdapter(type) != null;
+    }
+
+    private static boolean isLazyOrAsync(Class<?> type) {
+        return Future.class.isAssignableFrom(type) || BaseStream.class.isAssignableFrom(type) || isReactive(type);
+    }
+
+    boolean mayBeEmpty() {
+        return type == void.class || !type.isPrimitive();
+    }
+
+    /** Unwraps the return value. A skipped call returns null or an empty {@code Optional}. */
+    public @Nullable Object orEmpty(Optional<Object> value) {
+        return value.orElse(type == Optional.class ? Optional.empty() : null);
+    }
+
+    /** Invokes the method, and rejects a lazy or asynchronous value behind a type such as {@code Object}. */
+    public Optional<Object> proceed(ProxyMethodInvocation call) throws Throwable {
+        Object result = LockedMethod.proceed(call);
+        if (result != null && result.getClass() != type && isLazyOrAsync(result.getClass())) {
+            throw new IllegalStateException(ClassUtils.getQualifiedMethodName(call.getMethod()) + " returned a "
+                    + result.getClass().getName() + ", whose work would continue after the lock is released");
+        }
+        return Optional.ofNullable(result);
+    }
+}

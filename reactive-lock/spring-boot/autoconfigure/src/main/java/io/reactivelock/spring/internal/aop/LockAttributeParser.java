@@ -1,0 +1,167 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.TypedInput;
+import io.reactivelock.spring.LockProfiles;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.PropertyRule;
+import io.reactivelock.spring.internal.aop.InvocationLocks.LockAttribute;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.boot.convert.DurationStyle;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.util.StringUtils;
+
+/**
+ * Parses and validates one {@link Locked} annotation. Its attributes override the settings of its profile.
+ *
+ * @param warnings receives problems that do not fail startup
+ */
+record LockAttributeParser(
+        MergedAnnotation<Locked> annotation, Method method, ConfigurableBeanFactory beans, Consumer<String> warnings) {
+    /** Placeholder lock name, replaced on each call. */
+    private static final String ANY = "any";
+
+    private static final String JOINED_COLLECTION_WARNING = "the lock name joins a collection into one lock, so calls"
+            + " that share only some elements do not exclude each other; add each = true to lock each element. If the"
+            + " elements form one key, join them yourself, as in #{T(String).join(',', #parts)}";
+
+    static void checkSignature(MergedAnnotation<Locked> annotation, Method method) {
+        if (Modifier.isPrivate(method.getModifiers()) || Modifier.isStatic(method.getModifiers())) {
+            throw InvalidLockedException.of(
+                    annotation,
+                    method,
+                    "a private or static method cannot be intercepted",
+                    "Make it a public instance method and call it from another bean, or use LockClient.withLock.");
+        }
+        try {
+            if (!ReactiveReturnType.mayBeEmpty(method) && LockedAnnotations.onBusy(annotation) == Locked.OnBusy.SKIP) {
+                throw new IllegalArgumentException((annotation.getBoolean("oncePerPeriod")
+                                ? "a skipped call completes empty"
+                                : "onBusy = SKIP completes empty")
+                        + ", but " + method.getReturnType().getName() + " cannot be empty");
+            }
+        } catch (IllegalArgumentException e) {
+            throw InvalidLockedException.of(
+                    annotation, method, e, "Return a Mono, a Flux or a plain object, or use LockClient.withLock.");
+        }
+    }
+
+    <S> LockAttribute<S> parse(Function<LockClient, S> executorFactory) {
+        LockNameTemplate name = parseName();
+        try {
+
+            LockClient locks = locks();
+            LockRequest request = request(beans.getBeanProvider(LockProfiles.class)
+                    .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of())));
+            request = name.constant().map(request::name).orElse(request).reentrant();
+            // Sends nothing without a subscription, but rejects settings that the backend does not support.
+            Objects.requireNonNull(locks.tryAcquire(request));
+            boolean isForEach = annotation.getBoolean("each");
+            if (isForEach && name.constant().isPresent()) {
+                throw new IllegalArgumentException(LockNameTemplate.ONE_COLLECTION + ", as in \"item:#{#skus}\"");
+            }
+
+            String joined = location() + JOINED_COLLECTION_WARNING;
+            return new LockAttribute<>(
+                    name, isForEach, () -> warnings.accept(joined), request, executorFactory.apply(locks));
+        } catch (IllegalArgumentException | NoSuchBeanDefinitionException e) {
+            throw InvalidLockedException.of(
+                    annotation, method, e, "Correct the annotation, or the property or bean that it needs.");
+        }
+    }
+
+    private LockNameTemplate parseName() {
+        // If the annotation is on an interface, the interface's parameter names apply.
+        Method annotated = annotation.getSource() instanceof Method source ? source : method;
+        try {
+            LockNameTemplate name = LockNameTemplate.parse(resolve("name"), annotated);
+            name.findUnevaluatedParameter().map(location()::concat).ifPresent(warnings);
+            return name;
+        } catch (IllegalArgumentException e) {
+            String action = "Write the lock name as text, with #{...} around each expression, as in \"item:#{#id}\".";
+            throw InvalidLockedException.of(annotation, method, e, action);
+        }
+    }
+
+    private String location() {
+        return InvalidLockedException.location(annotation, method);
+    }
+
+    private LockClient locks() {
+        LockClient locks = beans.getBeanProvider(LockClient.class).getIfAvailable();
+        if (locks == null) {
+            throw new IllegalArgumentException("there is no LockClient bean");
+        }
+        return locks;
+    }
+
+    /** Resolves the placeholders in an attribute. Throws {@link IllegalArgumentException} for an unknown property. */
+    private String resolve(String attribute) {
+        return Objects.requireNonNullElse(beans.resolveEmbeddedValue(annotation.getString(attribute)), "");
+    }
+
+    private LockRequest request(LockProfiles profiles) {
+        LockRequest base = withDurations(profileOf(profiles));
+        LockRequest request = duration("waitTime")
+                .map(time -> PropertyRule.waitTime(base, time))
+                .orElse(base);
+        return duration("maxHold").map(request::maxHold).orElse(request);
+    }
+
+    private LockRequest profileOf(LockProfiles profiles) {
+        String profile = resolve("profile");
+        if (!profile.isEmpty()) {
+            return profiles.request(profile, ANY);
+        }
+        return profiles.request(ANY).group(groupOf(annotation.getString("name")));
+    }
+
+    /** Returns the text before the first expression, such as {@code item}. A fixed name is its own group. */
+    private static String groupOf(String template) {
+        int expression = template.indexOf("#{");
+        String fixed =
+                expression < 0 ? template : template.substring(0, expression).replaceFirst("[:./_-]+$", "");
+        String group = fixed.isEmpty() ? template : fixed;
+        return group.substring(0, Math.min(group.length(), LockRequest.MAX_GROUP));
+    }
+
+    /** Sets both values in an order that keeps {@code holdAtLeast} within the lease time after each step. */
+    private LockRequest withDurations(LockRequest base) {
+        Optional<Duration> leaseTime = duration("leaseTime");
+        Optional<Duration> holdAtLeast = duration("holdAtLeast");
+        boolean longer = leaseTime
+                .filter(value -> value.compareTo(base.leaseTime()) >= 0)
+                .isPresent();
+        LockRequest request = longer ? base.leaseTime(leaseTime.get()) : base;
+        if (holdAtLeast.isPresent()) {
+            request = request.holdAtLeast(holdAtLeast.get());
+        }
+        return longer || leaseTime.isEmpty() ? request : request.leaseTime(leaseTime.get());
+    }
+
+    private Optional<Duration> duration(String attribute) {
+        String text = TypedInput.strip(resolve(attribute));
+        if (text.isEmpty()) {
+            return Optional.empty();
+        }
+        PropertyRule.missingUnit(location() + attribute, text).ifPresent(warnings);
+        try {
+            return Optional.of(DurationStyle.detectAndParse(text));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(
+                    attribute + " '" + StringUtils.truncate(text, 200)
+                            + "' is not a duration; use a value such as 500ms, 30s, 5m or PT30S",
+                    e);
+        }
+    }
+}

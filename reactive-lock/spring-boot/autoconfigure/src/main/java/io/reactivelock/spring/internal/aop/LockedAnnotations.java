@@ -1,0 +1,118 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.pools.BeanDefinitionInspector;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.PointcutAdvisor;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.aop.support.StaticMethodMatcherPointcut;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.MethodIntrospector;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.annotation.AnnotationUtils;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.core.annotation.MergedAnnotationPredicates;
+import org.springframework.core.annotation.MergedAnnotations;
+import org.springframework.core.annotation.MergedAnnotations.SearchStrategy;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/** Finds {@link Locked} and {@link LeaderOnly} annotations. Creates no beans, so it is safe during AOT processing. */
+public final class LockedAnnotations {
+    private LockedAnnotations() {}
+
+    static boolean isCandidateClass(Class<?> type) {
+        return AnnotationUtils.isCandidateClass(type, Locked.class);
+    }
+
+    /** {@return the methods of a class that are {@code @Locked}, directly or through their type} */
+    public static Set<Method> methods(Class<?> userClass) {
+        return isCandidateClass(userClass)
+                ? MethodIntrospector.selectMethods(
+                        userClass, (Method method) -> !find(method, userClass).isEmpty())
+                : Set.of();
+    }
+
+    public static Set<Method> leaderOnlyMethods(Class<?> userClass) {
+        return AnnotationUtils.isCandidateClass(userClass, LeaderOnly.class)
+                ? MethodIntrospector.selectMethods(
+                        userClass, (Method method) -> AnnotatedElementUtils.hasAnnotation(method, LeaderOnly.class))
+                : Set.of();
+    }
+
+    /** {@return the classes of {@code @Locked} beans that are not instantiated yet, by bean name} */
+    public static Map<String, Class<?>> lazyBeanTypes(ConfigurableListableBeanFactory beans) {
+        return BeanDefinitionInspector.uncreated(beans, type -> !methods(type).isEmpty());
+    }
+
+    /**
+     * Returns the annotations of the method, or of the nearest method that it overrides. If there are none and the
+     * method is public, returns the annotations of the type.
+     */
+    public static List<MergedAnnotation<Locked>> find(Method method, Class<?> targetClass) {
+        Method specific = AopUtils.getMostSpecificMethod(method, targetClass);
+        List<MergedAnnotation<Locked>> own = nearest(MergedAnnotations.from(specific, SearchStrategy.TYPE_HIERARCHY));
+        return own.isEmpty() && isCoveredByType(specific)
+                ? nearest(MergedAnnotations.from(ClassUtils.getUserClass(targetClass), SearchStrategy.TYPE_HIERARCHY))
+                : own;
+    }
+
+    /** Returns the effective {@link Locked#onBusy}, which {@link Locked#oncePerPeriod} overrides. */
+    static Locked.OnBusy onBusy(MergedAnnotation<Locked> annotation) {
+        return annotation.getBoolean("oncePerPeriod")
+                ? Locked.OnBusy.SKIP
+                : annotation.getEnum("onBusy", Locked.OnBusy.class);
+    }
+
+    public static Locked.Fencing fencing(MergedAnnotation<Locked> annotation) {
+        return annotation.getEnum("fenced", Locked.Fencing.class);
+    }
+
+    static boolean isFenced(MergedAnnotation<Locked> annotation) {
+        return fencing(annotation) != Locked.Fencing.FALSE;
+    }
+
+    static void requireOptionalGuard(MergedAnnotation<Locked> annotation) {
+        if (fencing(annotation) == Locked.Fencing.TRUE) {
+            throw new IllegalArgumentException("fenced = TRUE needs a FencingGuard bean, and there is none");
+        }
+    }
+
+    static boolean isLockAdvisor(Advisor advisor) {
+        return advisor instanceof PointcutAdvisor candidate && candidate.getPointcut() instanceof Pointcut;
+    }
+
+    private static boolean isCoveredByType(Method method) {
+        int modifiers = method.getModifiers();
+        return Modifier.isPublic(modifiers)
+                && !Modifier.isStatic(modifiers)
+                && !method.isSynthetic()
+                && method.getDeclaringClass() != Object.class
+                && !ReflectionUtils.isObjectMethod(method);
+    }
+
+    /** Keeps only the nearest level, because an overriding method's annotations replace the inherited ones. */
+    private static List<MergedAnnotation<Locked>> nearest(MergedAnnotations annotations) {
+        return annotations.stream(Locked.class)
+                .filter(MergedAnnotationPredicates.firstRunOf(MergedAnnotation::getAggregateIndex))
+                .toList();
+    }
+
+    /** Pointcut for {@code Locked} methods. It does not validate them, because it also runs during AOT processing. */
+    public static final class Pointcut extends StaticMethodMatcherPointcut {
+        public Pointcut() {
+            setClassFilter(LockedAnnotations::isCandidateClass);
+        }
+
+        @Override
+        public boolean matches(Method method, Class<?> targetClass) {
+            return !find(method, targetClass).isEmpty();
+        }
+    }
+}

@@ -1,0 +1,212 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.OptionalClasses;
+import io.reactivelock.spring.internal.aop.InvocationLocks.LockAttribute;
+import io.reactivelock.spring.internal.scheduling.PeriodicJob;
+import io.reactivelock.spring.internal.scheduling.PeriodicJobRegistry;
+import io.reactivelock.spring.internal.transaction.BlockingTransactionPolicy;
+import io.reactivelock.spring.internal.transaction.ReactiveTransactionPolicy;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.aop.framework.AopInfrastructureBean;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.context.expression.BeanFactoryResolver;
+import org.springframework.core.MethodClassKey;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.util.ClassUtils;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Intercepts {@link Locked} methods, and delegates each call to a cached {@link LockedMethod}. Looks up its
+ * collaborators lazily, because advisors are created before other beans.
+ */
+public final class LockedMethodInterceptor implements LockUse.Methods, SmartInitializingSingleton {
+    /** Bean name of the {@code BlockingLockClient} that annotated methods use. */
+    public static final String BLOCKING_CLIENT = "reactiveLockBlockingClient";
+
+    private static final Logger LOG = Loggers.getLogger(Locked.class);
+
+    private final ConfigurableListableBeanFactory beans;
+    private final FencingVerifier verifier;
+    private final PeriodicJobRegistry jobs;
+    private final AtomicBoolean hasParsedLazyBeans = new AtomicBoolean();
+    private final Map<MethodClassKey, LockedMethod> methods = new ConcurrentHashMap<>();
+    private final List<Map.Entry<String, LockRequest>> fencedRequests = new CopyOnWriteArrayList<>();
+    private final Set<String> warned = ConcurrentHashMap.newKeySet();
+    private final @Nullable BlockingTransactionPolicy blockingPolicy;
+    private final @Nullable ReactiveTransactionPolicy reactivePolicy;
+    private volatile boolean hasFenced;
+
+    public LockedMethodInterceptor(ConfigurableListableBeanFactory beans, PeriodicJobRegistry jobs) {
+        this.jobs = jobs;
+        this.beans = beans;
+        this.verifier = new FencingVerifier(beans);
+        this.blockingPolicy = OptionalClasses.TRANSACTIONS && OptionalClasses.BLOCKING
+                ? new BlockingTransactionPolicy(beans, LockedAnnotations::isLockAdvisor)
+                : null;
+        this.reactivePolicy = OptionalClasses.TRANSACTIONS
+                ? new ReactiveTransactionPolicy(beans, LockedAnnotations::isLockAdvisor)
+                : null;
+    }
+
+    @Override
+    public boolean hasAny() {
+        parseLazyBeans();
+        return !methods.isEmpty();
+    }
+
+    @Override
+    public boolean hasFenced() {
+        parseLazyBeans();
+        return hasFenced;
+    }
+
+    @Override
+    public List<Map.Entry<String, LockRequest>> fencedRequests() {
+        parseLazyBeans();
+        return List.copyOf(fencedRequests);
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        parseLazyBeans();
+        verifier.verifyPending();
+    }
+
+    /** Parses the methods of lazy beans, so that lazy initialization does not affect the startup checks. */
+    private void parseLazyBeans() {
+        if (hasParsedLazyBeans.compareAndSet(false, true)) {
+            LockedAnnotations.lazyBeanTypes(beans)
+                    .values()
+                    .forEach(type -> LockedAnnotations.methods(type).forEach(method -> get(method, type)));
+        }
+    }
+
+    /** Intercepts a call, and runs it under its locks, or returns a publisher that does so. */
+    public @Nullable Object invoke(MethodInvocation invocation) throws Throwable {
+        ProxyMethodInvocation call = (ProxyMethodInvocation) invocation;
+        Object target = call.getThis();
+        Class<?> targetClass = target == null ? call.getMethod().getDeclaringClass() : target.getClass();
+        return get(call.getMethod(), targetClass).invoke(call);
+    }
+
+    /**
+     * @throws InvalidLockedException if an annotation is invalid
+     */
+    private LockedMethod get(Method method, Class<?> targetClass) {
+        MethodClassKey key = new MethodClassKey(method, targetClass);
+        LockedMethod cached = methods.get(key);
+        if (cached != null) {
+            return cached;
+        }
+        // Not in computeIfAbsent: the lookup may create beans that have @Locked methods themselves.
+        LockedMethod parsed = parse(AopUtils.getMostSpecificMethod(method, targetClass), targetClass);
+        return Objects.requireNonNullElse(methods.putIfAbsent(key, parsed), parsed);
+    }
+
+    private LockedMethod parse(Method method, Class<?> targetClass) {
+        List<MergedAnnotation<Locked>> annotations = LockedAnnotations.find(method, targetClass);
+        annotations.forEach(annotation -> LockAttributeParser.checkSignature(annotation, method));
+        if (annotations.stream().anyMatch(LockedAnnotations::isFenced)) {
+            hasFenced = true;
+        }
+        BeanFactoryResolver resolver = new BeanFactoryResolver(beans);
+        if (BlockingReturnType.isBlocking(method)) {
+            var locks = parseLocks(method, annotations, (each, client) -> BlockingLockExecutor.of(each, beans));
+            FenceUsageTracker tracker = verifier.verifyLocked(method, targetClass, annotations);
+            PeriodicJob job = registerJob(method, targetClass, annotations, locks.get(0));
+            return new BlockingLockedMethod(
+                    BlockingReturnType.of(method), locks, resolver, tracker, job, blockingPolicy);
+        }
+        var locks = parseLocks(method, annotations, (each, client) -> ReactiveLockExecutor.of(each, client, beans));
+        FenceUsageTracker tracker = verifier.verifyLocked(method, targetClass, annotations);
+        PeriodicJob job = registerJob(method, targetClass, annotations, locks.get(0));
+        return new ReactiveLockedMethod(ReactiveReturnType.of(method), locks, resolver, tracker, job, reactivePolicy);
+    }
+
+    private <S> List<LockAttribute<S>> parseLocks(
+            Method method,
+            List<MergedAnnotation<Locked>> annotations,
+            BiFunction<MergedAnnotation<Locked>, LockClient, S> executorFactory) {
+        List<LockAttribute<S>> locks = new ArrayList<>();
+        for (MergedAnnotation<Locked> annotation : annotations) {
+            LockAttribute<S> lock = new LockAttributeParser(annotation, method, beans, this::warnOnce)
+                    .parse(client -> executorFactory.apply(annotation, client));
+            locks.add(lock);
+            if (LockedAnnotations.isFenced(annotation)) {
+                fencedRequests.add(Map.entry(ClassUtils.getQualifiedMethodName(method), lock.settings()));
+            }
+        }
+        return locks;
+    }
+
+    private @Nullable PeriodicJob registerJob(
+            Method method, Class<?> targetClass, List<MergedAnnotation<Locked>> annotations, LockAttribute<?> lock) {
+        try {
+            boolean hasConstantName = lock.name().constant().isPresent();
+            return jobs.register(method, targetClass, annotations, lock.settings(), hasConstantName);
+        } catch (IllegalArgumentException e) {
+            throw InvalidLockedException.of(annotations.get(0), method, e, "See docs/jobs.md for the rules for jobs.");
+        }
+    }
+
+    private void warnOnce(String warning) {
+        if (warned.add(warning)) {
+            LOG.warn(warning);
+        }
+    }
+
+    /** Parses a bean's annotations when it is created, so that an invalid one fails before the first call. */
+    public static final class BeanChecker implements BeanPostProcessor {
+        private final LockedMethodInterceptor methods;
+        private final Set<Class<?>> checked = ConcurrentHashMap.newKeySet();
+
+        public BeanChecker(LockedMethodInterceptor methods) {
+            this.methods = methods;
+        }
+
+        @Override
+        public Object postProcessBeforeInitialization(Object bean, String beanName) {
+            check(bean);
+            return bean;
+        }
+
+        /** Checks the product of a factory bean, which gets only this callback. */
+        @Override
+        public Object postProcessAfterInitialization(Object bean, String beanName) {
+            check(bean);
+            return bean;
+        }
+
+        private void check(Object bean) {
+            Class<?> userClass = ClassUtils.getUserClass(bean);
+            if (bean instanceof AopInfrastructureBean
+                    || !LockedAnnotations.isCandidateClass(userClass)
+                    || !checked.add(userClass)) {
+                return;
+            }
+            for (Method method : LockedAnnotations.methods(userClass)) {
+                methods.get(method, userClass);
+            }
+        }
+    }
+}

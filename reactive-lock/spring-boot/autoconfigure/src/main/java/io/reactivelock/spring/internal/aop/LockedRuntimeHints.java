@@ -1,0 +1,47 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.spring.Locked;
+import java.lang.reflect.Method;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
+import org.springframework.aot.hint.ExecutableMode;
+import org.springframework.aot.hint.MemberCategory;
+import org.springframework.aot.hint.ReflectionHints;
+import org.springframework.aot.hint.RuntimeHints;
+import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.beans.factory.aot.BeanRegistrationAotContribution;
+import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
+import org.springframework.beans.factory.support.RegisteredBean;
+import org.springframework.util.ClassUtils;
+
+/** Native image hints for {@link Locked}, for its methods, and for the objects that lock names can read. */
+public final class LockedRuntimeHints implements RuntimeHintsRegistrar, BeanRegistrationAotProcessor {
+    private final BindingReflectionHintsRegistrar properties = new BindingReflectionHintsRegistrar();
+
+    @Override
+    public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
+        hints.reflection()
+                .registerType(Locked.class, MemberCategory.INVOKE_DECLARED_METHODS)
+                .registerType(Locked.Several.class, MemberCategory.INVOKE_DECLARED_METHODS)
+                .registerType(NameEvaluationContext.Root.class, MemberCategory.INVOKE_PUBLIC_METHODS);
+        // Jobs detect these optional classes by name.
+        hints.reflection()
+                .registerTypeIfPresent(classLoader, "io.reactivelock.recipes.LockedJob")
+                .registerTypeIfPresent(classLoader, "io.reactivelock.operate.ClientInfo");
+    }
+
+    @Override
+    public @Nullable BeanRegistrationAotContribution processAheadOfTime(RegisteredBean registeredBean) {
+        Set<Method> methods = LockedAnnotations.methods(ClassUtils.getUserClass(registeredBean.getBeanClass()));
+        return methods.isEmpty()
+                ? null
+                : (generation, code) -> methods.forEach(
+                        method -> register(method, generation.getRuntimeHints().reflection()));
+    }
+
+    private void register(Method method, ReflectionHints hints) {
+        hints.registerMethod(method, ExecutableMode.INVOKE);
+        properties.registerReflectionHints(hints, method.getGenericParameterTypes());
+    }
+}

@@ -1,0 +1,83 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.shared.internal.SingleTryLockClient;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.OptionalClasses;
+import io.reactivelock.spring.internal.transaction.NestedCallFence;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Runs reactive work under one lock, with the annotation's fencing and {@code onBusy} behaviour. */
+interface ReactiveLockExecutor {
+    Mono<Object> execute(LockRequest request, Supplier<Mono<Object>> work);
+
+    Flux<Object> executeMany(LockRequest request, Supplier<Flux<Object>> work);
+
+    /**
+     * @throws IllegalArgumentException if the annotation needs a guard that is missing or ambiguous
+     */
+    static ReactiveLockExecutor of(
+            MergedAnnotation<Locked> annotation, LockClient client, ConfigurableBeanFactory beans) {
+        Locked.OnBusy onBusy = LockedAnnotations.onBusy(annotation);
+        LockClient locks =
+                onBusy == Locked.OnBusy.WAIT ? client : new SingleTryLockClient(client, onBusy == Locked.OnBusy.FAIL);
+        if (LockedAnnotations.isFenced(annotation)
+                && ClassUtils.isPresent("io.reactivelock.fencing.FencingGuard", beans.getBeanClassLoader())) {
+            Mono<FencingGuard> guard = GuardResolver.resolve(annotation, beans);
+            return new Guarded(guard.map(Optional::of).defaultIfEmpty(Optional.empty()), locks);
+        }
+        LockedAnnotations.requireOptionalGuard(annotation);
+        return new ReactiveLockExecutor() {
+            @Override
+            public Mono<Object> execute(LockRequest request, Supplier<Mono<Object>> work) {
+                return locks.withLock(request, lease -> work.get());
+            }
+
+            @Override
+            public Flux<Object> executeMany(LockRequest request, Supplier<Flux<Object>> work) {
+                return locks.withLockMany(request, lease -> work.get());
+            }
+        };
+    }
+
+    /** Locks through the guard, if there is one, which advances the fence first. Requires the guard's module. */
+    record Guarded(Mono<Optional<FencingGuard>> guard, LockClient locks) implements ReactiveLockExecutor {
+        private static final boolean HAS_R2DBC = OptionalClasses.has("io.reactivelock.fencing.r2dbc.R2dbcFencingGuard")
+                && OptionalClasses.has("org.springframework.r2dbc.connection.ConnectionHolder");
+
+        @Override
+        public Mono<Object> execute(LockRequest request, Supplier<Mono<Object>> work) {
+            return guard.flatMap(found -> found.isEmpty()
+                    ? locks.withLock(request, lease -> work.get())
+                    : found.get().withLock(locks, request, lease -> checked(found.get(), lease, work)));
+        }
+
+        @Override
+        public Flux<Object> executeMany(LockRequest request, Supplier<Flux<Object>> work) {
+            return guard.flatMapMany(found -> found.isEmpty()
+                    ? locks.withLockMany(request, lease -> work.get())
+                    : found.get().withLockMany(locks, request, lease -> checkedMany(found.get(), lease, work)));
+        }
+
+        private static Mono<Object> checked(FencingGuard guard, Lease lease, Supplier<Mono<Object>> work) {
+            return HAS_R2DBC && lease.isReentry()
+                    ? NestedCallFence.check(guard, lease).then(Mono.defer(work))
+                    : work.get();
+        }
+
+        private static Flux<Object> checkedMany(FencingGuard guard, Lease lease, Supplier<Flux<Object>> work) {
+            return HAS_R2DBC && lease.isReentry()
+                    ? NestedCallFence.check(guard, lease).thenMany(Flux.defer(work))
+                    : work.get();
+        }
+    }
+}

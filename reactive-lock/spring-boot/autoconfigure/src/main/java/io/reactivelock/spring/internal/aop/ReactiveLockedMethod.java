@@ -1,0 +1,87 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.recipes.internal.JobMethod;
+import io.reactivelock.spring.internal.aop.InvocationLocks.LockAttribute;
+import io.reactivelock.spring.internal.scheduling.PeriodicJob;
+import io.reactivelock.spring.internal.transaction.ReactiveTransactionPolicy;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.expression.BeanResolver;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/**
+ * A reactive or suspending {@code @Locked} method. Each subscription acquires the locks and invokes the target.
+ *
+ * @param job null unless the method runs once per period
+ * @param policy null if spring-tx is absent
+ */
+record ReactiveLockedMethod(
+        ReactiveReturnType returnType,
+        List<LockAttribute<ReactiveLockExecutor>> attributes,
+        BeanResolver beans,
+        FenceUsageTracker tracker,
+        @Nullable PeriodicJob job,
+        @Nullable ReactiveTransactionPolicy policy)
+        implements LockedMethod {
+    @Override
+    public Object invoke(ProxyMethodInvocation call) {
+        Publisher<Object> locked = returnType.isMultiValue()
+                ? Flux.deferContextual(context -> invokeFlux(context, call))
+                : Mono.deferContextual(context -> invokeMono(context, call));
+        return returnType.fromPublisher(locked);
+    }
+
+    private Mono<Object> invokeMono(ContextView context, ProxyMethodInvocation call) {
+        InvocationLocks<ReactiveLockExecutor> locks = new InvocationLocks<>(attributes, call, beans);
+        if (policy == null || !policy.suspendsTransaction(context, call)) {
+            return lockMono(locks, 0, () -> returnType.proceed(call, tracker));
+        }
+        Supplier<Mono<Object>> method =
+                () -> returnType.proceed(call, tracker).contextWrite(ReactiveTransactionPolicy::onLocksAcquired);
+        return policy.allowLocking(Mono.defer(() -> lockMono(locks, 0, method))).singleOrEmpty();
+    }
+
+    private Flux<Object> invokeFlux(ContextView context, ProxyMethodInvocation call) {
+        InvocationLocks<ReactiveLockExecutor> locks = new InvocationLocks<>(attributes, call, beans);
+        if (policy == null || !policy.suspendsTransaction(context, call)) {
+            return lockFlux(locks, 0, () -> returnType.proceedMany(call, tracker));
+        }
+        Supplier<Flux<Object>> method =
+                () -> returnType.proceedMany(call, tracker).contextWrite(ReactiveTransactionPolicy::onLocksAcquired);
+        return policy.allowLocking(Flux.defer(() -> lockFlux(locks, 0, method)));
+    }
+
+    private Mono<Object> lockMono(
+            InvocationLocks<ReactiveLockExecutor> locks, int index, Supplier<Mono<Object>> method) {
+        if (job != null) {
+            JobMethod runner = job.runner();
+            return runner.run(trigger -> locks.executor(0)
+                            .execute(
+                                    trigger.limit(locks.request(0)),
+                                    () -> runner.ifClaimed(trigger, method).singleOrEmpty()))
+                    .singleOrEmpty();
+        }
+        if (index < locks.size()) {
+            return locks.executor(index).execute(locks.request(index), () -> lockMono(locks, index + 1, method));
+        }
+        return method.get();
+    }
+
+    private Flux<Object> lockFlux(
+            InvocationLocks<ReactiveLockExecutor> locks, int index, Supplier<Flux<Object>> method) {
+        if (job != null) {
+            JobMethod runner = job.runner();
+            return runner.run(trigger -> locks.executor(0)
+                    .executeMany(trigger.limit(locks.request(0)), () -> runner.ifClaimed(trigger, method)));
+        }
+        if (index < locks.size()) {
+            return locks.executor(index).executeMany(locks.request(index), () -> lockFlux(locks, index + 1, method));
+        }
+        return method.get();
+    }
+}

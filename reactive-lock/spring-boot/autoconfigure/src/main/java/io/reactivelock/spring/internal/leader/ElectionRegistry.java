@@ -1,0 +1,189 @@
+package io.reactivelock.spring.internal.leader;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.LeaderElection;
+import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.LockProfiles;
+import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.aop.FenceUsageTracker;
+import io.reactivelock.spring.internal.aop.FencingVerifier;
+import io.reactivelock.spring.internal.aop.LockedAnnotations;
+import io.reactivelock.spring.internal.aop.ReactiveReturnType;
+import io.reactivelock.spring.internal.scheduling.GracefulLifecycle;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import org.aopalliance.intercept.MethodInterceptor;
+import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.SmartInitializingSingleton;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
+import reactor.util.Loggers;
+
+/** Detects {@link LeaderOnly} methods, joins their elections at startup, and leaves them at shutdown. */
+public final class ElectionRegistry extends GracefulLifecycle
+        implements BeanPostProcessor, SmartInitializingSingleton, DisposableBean, LockUse.Methods {
+
+    private final Map<String, ElectionMethods> elections = new ConcurrentHashMap<>();
+    private final Map<String, LeaderCandidate> candidates = new ConcurrentHashMap<>();
+    private final FencingVerifier verifier;
+    private final Map<Method, FenceUsageTracker> trackers = new ConcurrentHashMap<>();
+
+    public ElectionRegistry(ConfigurableListableBeanFactory beans) {
+        super(beans);
+        this.verifier = new FencingVerifier(beans);
+    }
+
+    @Override
+    public boolean hasAny() {
+        return !elections.isEmpty();
+    }
+
+    @Override
+    public boolean hasFenced() {
+        return hasAny();
+    }
+
+    @Override
+    public Object postProcessBeforeInitialization(Object bean, String beanName) {
+        Class<?> type = ClassUtils.getUserClass(bean);
+        LockedAnnotations.leaderOnlyMethods(type).forEach(method -> register(method, type));
+        return bean;
+    }
+
+    @Override
+    public void afterSingletonsInstantiated() {
+        verifier.verifyPending();
+    }
+
+    private void register(Method method, Class<?> type) {
+        try {
+            Assert.isTrue(
+                    ReactiveReturnType.mayBeEmpty(method),
+                    "a skipped call completes empty, but its return type cannot be empty; use Mono or Optional");
+        } catch (IllegalArgumentException e) {
+            throw new IllegalStateException(
+                    "@LeaderOnly on " + ClassUtils.getQualifiedMethodName(method) + ": " + e.getMessage(), e);
+        }
+        elections
+                .computeIfAbsent(electionName(method), name -> new ElectionMethods(name, beans))
+                .add(method);
+        if (!trackers.containsKey(method)) { // not computeIfAbsent, because verification may create beans
+            trackers.put(method, verifier.verifyLeaderOnly(method, type));
+        }
+        if (isRunning() && !isClosing()) {
+            onStart();
+        }
+    }
+
+    public MethodInterceptor createInterceptor() {
+        return new LeaderOnlyInterceptor(this, beans)::invoke;
+    }
+
+    /**
+     * Creates a lifecycle bean that lets an idle leader hand over before the web server drains. Listeners for
+     * {@code ContextClosedEvent} and beans of the default phase run first, so they can still call leader methods.
+     */
+    public GracefulLifecycle createEarlyHandover() {
+        ElectionRegistry registry = this;
+        return new GracefulLifecycle(beans) {
+            @Override
+            protected Mono<Void> onStop() {
+                if (registry.isClosing()) {
+                    registry.onStop().subscribe(); // the registry waits for running calls in its own phase
+                }
+                return Mono.empty();
+            }
+
+            @Override
+            public int getPhase() {
+                return DEFAULT_PHASE - 1;
+            }
+        };
+    }
+
+    FenceUsageTracker tracker(Method method) {
+        return Objects.requireNonNullElseGet(trackers.get(method), FenceUsageTracker::new);
+    }
+
+    String electionName(Method method) {
+        LeaderOnly annotation = AnnotatedElementUtils.findMergedAnnotation(method, LeaderOnly.class);
+        String name = Objects.requireNonNull(annotation).value();
+        return Objects.requireNonNull(beans.resolveEmbeddedValue(name));
+    }
+
+    OnDemandLeadership.@Nullable Attempt leadForCall(String election, boolean isNested) {
+        LeaderCandidate candidate = candidates.get(election);
+        return candidate == null || isNested ? null : candidate.leadForCall();
+    }
+
+    /** Starts a call in the current term, or returns null if this instance does not lead or is stepping down. */
+    LeaderTerm.@Nullable Call enter(String election, boolean isNested) {
+        LeaderCandidate candidate = candidates.get(election);
+        LeaderTerm term = candidate == null ? null : candidate.term();
+        return term == null ? null : term.enter(isNested);
+    }
+
+    @Override
+    protected void onStart() {
+        if (elections.isEmpty()) {
+            return;
+        }
+        LeaderElection election = beans.getBean(LeaderElection.class);
+        LockProfiles profiles = beans.getBeanProvider(LockProfiles.class)
+                .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of()));
+        LeaderFences guards = LeaderFences.of(beans);
+        Scheduler clock = Optional.ofNullable(
+                        beans.getBeanProvider(LockClient.class).getIfUnique())
+                .flatMap(locks -> locks.options().scheduler())
+                .orElseGet(Schedulers::parallel);
+        candidates.values().removeIf(LeaderCandidate::isWithdrawn); // the context was stopped and started again
+        elections.forEach((name, methods) -> {
+            LeaderCandidate candidate = candidates.computeIfAbsent(
+                    name, absent -> new LeaderCandidate(profiles.request(name), election, guards, clock));
+            methods.logDisabledSchedules();
+            if (methods.needsCampaign()) {
+                candidate.campaign();
+            }
+        });
+    }
+
+    @Override
+    public void stop(Runnable callback) {
+        super.stop(callback);
+        List<String> awaited = candidates.entrySet().stream()
+                .filter(entry -> !entry.getValue().hasLeft())
+                .map(Map.Entry::getKey)
+                .toList();
+        if (!awaited.isEmpty()) {
+            Loggers.getLogger(LeaderOnly.class)
+                    .info(
+                            "Shutdown waits for running @LeaderOnly calls of the elections {}."
+                                    + " Stop long-running work on ContextClosedEvent to avoid the shutdown timeout",
+                            awaited);
+        }
+    }
+
+    @Override
+    protected Mono<Void> onStop() {
+        return Mono.when(
+                candidates.values().stream().map(LeaderCandidate::withdraw).toList());
+    }
+
+    /** Cancels the calls that have outlasted both the shutdown timeout and {@code await-termination}. */
+    @Override
+    public void destroy() {
+        candidates.values().forEach(LeaderCandidate::cancel);
+    }
+}

@@ -1,0 +1,154 @@
+package io.reactivelock.spring.internal.leader;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.recipes.LeaderElection;
+import io.reactivelock.spring.LeaderOnly;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Scheduler;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** This instance's participation in one election. Thread-safe. (I12) */
+final class LeaderCandidate {
+    private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
+
+    /** Prevents a busy loop if a guard rejects every token. */
+    private static final Duration PAUSE_AFTER_REJECTION = Duration.ofSeconds(1);
+
+    private final LockRequest defaults;
+    private final LeaderElection election;
+    private final LeaderFences fences;
+    private final Scheduler clock;
+    private final Disposable.Swap campaign = Disposables.swap();
+    private final AtomicBoolean isCampaigning = new AtomicBoolean();
+    private final OnDemandLeadership onDemand;
+    private volatile long highestFence;
+
+    // Written under this
+    private volatile @Nullable LeaderTerm term;
+    private volatile boolean isWithdrawn;
+
+    /**
+     * @param defaults the election's name, with the application's default settings
+     */
+    LeaderCandidate(LockRequest defaults, LeaderElection election, LeaderFences fences, Scheduler clock) {
+        this.election = election;
+        this.defaults = defaults;
+        this.fences = fences;
+        this.clock = clock;
+        this.highestFence = defaults.tokenAbove();
+        this.onDemand = new OnDemandLeadership(
+                defaults.name(),
+                election,
+                () -> request(defaults.name() + OnDemandLeadership.LOCK_SUFFIX),
+                this::tryLead,
+                clock);
+    }
+
+    /** Returns the latest term, which may have ended. */
+    @Nullable
+    LeaderTerm term() {
+        return term;
+    }
+
+    boolean isWithdrawn() {
+        return isWithdrawn;
+    }
+
+    boolean hasLeft() {
+        return campaign.isDisposed();
+    }
+
+    /** Tries to become leader for a direct call. Returns null if this instance campaigns or has withdrawn. */
+    OnDemandLeadership.@Nullable Attempt leadForCall() {
+        return isCampaigning.get() || isWithdrawn ? null : onDemand.join();
+    }
+
+    /** Leads until the attempt's calls have finished. Retries once with a higher token if a guard rejects it. */
+    private Mono<Void> tryLead(OnDemandLeadership.Attempt attempt) {
+        Mono<Long> rejection = Mono.defer(() ->
+                election.tryLead(request(defaults.name()), lease -> leadUntilRejected(lease, attempt.runCalls())));
+        return rejection.flatMap(fence -> rejection).then();
+    }
+
+    /** Starts campaigning, if not yet started. If a guard rejects the token, steps down and campaigns again. */
+    void campaign() {
+        if (isCampaigning.getAndSet(true)) {
+            return;
+        }
+        campaign.update(Flux.defer(() -> election.campaign(request(defaults.name())))
+                .switchMap(lease -> leadUntilRejected(lease, Mono.never()))
+                .next() // cancels the campaign, which releases the lock
+                .then(Mono.delay(PAUSE_AFTER_REJECTION, clock))
+                .repeat()
+                .subscribe(null, this::onClientClosed));
+    }
+
+    /** Omits the defaults that limit how long a lock is held, because a healthy leader holds it indefinitely. */
+    private LockRequest request(String name) {
+        LockRequest request = LockRequest.of(name)
+                .group(defaults.group())
+                .withoutRenewal()
+                .leaseTime(defaults.leaseTime())
+                .driftMargin(defaults.driftMargin())
+                .waitTime(defaults.waitTime())
+                .tokenAbove(highestFence);
+        Duration validity = defaults.leaseTime().minus(defaults.driftMargin());
+        return request.renewalInterval(defaults.renewalInterval().orElse(validity.dividedBy(3)));
+    }
+
+    /**
+     * Runs one term. If a guard rejects its token, waits up to one lease time for the running calls, and then emits the
+     * token that the next term must exceed.
+     */
+    private Mono<Long> leadUntilRejected(Lease lease, Mono<Void> work) {
+        LeaderTerm next =
+                new LeaderTerm(lease, fences, clock, defaults.maxHold().orElse(null));
+        synchronized (this) {
+            if (isWithdrawn) {
+                return Mono.empty();
+            }
+            term = next;
+        }
+        return next.start(work).delayUntil(fence -> {
+            highestFence = Math.max(highestFence, fence);
+            LOG.warn("Election '" + lease.name() + "': the guard rejects token "
+                    + lease.token().value() + ", so this instance steps down and campaigns for a token above " + fence);
+            return next.drain().timeout(defaults.leaseTime(), Mono.empty(), clock);
+        });
+    }
+
+    /** Logs the end of the campaign, which fails only if the lock client is closed. (G9) */
+    private void onClientClosed(Throwable failure) {
+        if (!isWithdrawn) {
+            LOG.error(
+                    "Election '" + defaults.name() + "' ended on this instance, because its lock client was closed:"
+                            + " methods with @LeaderOnly are skipped",
+                    failure);
+        }
+    }
+
+    /** On subscription, stops accepting calls. Leaves the election and completes when the running calls have ended. */
+    Mono<Void> withdraw() {
+        return Mono.defer(() -> {
+                    synchronized (this) {
+                        isWithdrawn = true;
+                    }
+                    return Mono.justOrEmpty(term).flatMap(LeaderTerm::drain);
+                })
+                .then(Mono.fromRunnable(this::cancel));
+    }
+
+    /** Leaves the election at once, which stops the running calls. */
+    void cancel() {
+        campaign.dispose();
+        onDemand.cancel();
+    }
+}

@@ -1,0 +1,113 @@
+package io.reactivelock.spring.internal.scheduling;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.recipes.internal.CronPeriods;
+import io.reactivelock.recipes.internal.FixedPeriods;
+import io.reactivelock.recipes.internal.JobMethod;
+import io.reactivelock.recipes.internal.Periods;
+import io.reactivelock.recipes.internal.ScheduledJob;
+import io.reactivelock.shared.internal.RunningCalls;
+import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.OptionalClasses;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.format.annotation.DurationFormat;
+import org.springframework.format.datetime.standard.DurationFormatterUtils;
+import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.scheduling.support.CronExpression;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.StringUtils;
+import org.springframework.util.StringValueResolver;
+import reactor.util.Loggers;
+
+/** The schedule of a {@link Locked#oncePerPeriod} method. Used only if {@code reactive-lock-recipes} is present. */
+public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner) {
+    private static final boolean HAS_GUARD = OptionalClasses.has("io.reactivelock.fencing.FencingGuard");
+
+    /**
+     * Returns null if the cron trigger is disabled.
+     *
+     * @throws IllegalArgumentException if the trigger has no periods, or the store cannot record them
+     */
+    static @Nullable PeriodicJob of(
+            Method method,
+            LockClient locks,
+            LockRequest request,
+            StringValueResolver values,
+            CronZoneResolver zones,
+            RunningCalls calls,
+            BooleanSupplier isClosing) {
+        Set<Scheduled> triggers =
+                AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
+        if (triggers.size() != 1) {
+            throw new IllegalArgumentException(
+                    "oncePerPeriod needs exactly one @Scheduled annotation, but the method has " + triggers.size());
+        }
+        if (locks.notes().isEmpty()) {
+            throw new IllegalArgumentException("oncePerPeriod needs a store with notes to record each run; choose one"
+                    + " from docs/stores/README.md, or use onBusy = SKIP with holdAtLeast");
+        }
+        Scheduled trigger = triggers.iterator().next();
+        Periods periods = periods(trigger, values, zones);
+        ScheduledJob.Host host = new ScheduledJob.Host(instanceName(values), isClosing, PeriodicJob::isTransient);
+        if (periods == null) {
+            return null;
+        }
+        ScheduledJob schedule = ScheduledJob.annotated(locks, request, periods, host);
+        String name = ClassUtils.getQualifiedMethodName(method);
+        return new PeriodicJob(method, trigger, new JobMethod(name, Loggers.getLogger(Locked.class), schedule, calls));
+    }
+
+    private static String instanceName(StringValueResolver values) {
+        String application = resolve("${spring.application.name:application}", values);
+        return Texts.excerpt(
+                OptionalClasses.has("io.reactivelock.operate.ClientInfo")
+                        ? ClientInfo.ofThisProcess(application).toString()
+                        : application + " (" + ProcessHandle.current().pid() + ")");
+    }
+
+    private static boolean isTransient(Throwable failure) {
+        return HAS_GUARD && failure instanceof FencingGuardException e && e.isTransient();
+    }
+
+    private static @Nullable Periods periods(Scheduled trigger, StringValueResolver values, CronZoneResolver zones) {
+        String cron = resolve(trigger.cron(), values);
+        if (cron.equals(Scheduled.CRON_DISABLED)) {
+            return null;
+        }
+        if (!cron.isBlank()) {
+            String zone = resolve(trigger.zone(), values);
+            String scheduler = resolve(trigger.scheduler(), values);
+            return new CronPeriods(
+                    cron,
+                    CronExpression.parse(cron)::next,
+                    zone.isBlank() ? () -> zones.of(scheduler) : StringUtils.parseTimeZoneString(zone)::toZoneId);
+        }
+        if (trigger.fixedRate() >= 0) {
+            return new FixedPeriods(
+                    Duration.of(trigger.fixedRate(), trigger.timeUnit().toChronoUnit()));
+        }
+        String rate = resolve(trigger.fixedRateString(), values);
+        if (rate.isBlank()) {
+            throw new IllegalArgumentException("oncePerPeriod needs @Scheduled with cron or fixedRate, because"
+                    + " fixedDelay and one-time tasks have no periods that all instances share");
+        }
+        DurationFormat.Unit unit =
+                DurationFormat.Unit.fromChronoUnit(trigger.timeUnit().toChronoUnit());
+        return new FixedPeriods(DurationFormatterUtils.detectAndParse(rate, unit));
+    }
+
+    private static String resolve(String attribute, StringValueResolver values) {
+        return Objects.requireNonNullElse(values.resolveStringValue(attribute), "");
+    }
+}

@@ -1,0 +1,146 @@
+package io.reactivelock.spring.internal.scheduling;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.RunningCalls;
+import io.reactivelock.spring.Locked;
+import java.lang.reflect.Method;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.framework.AopProxyUtils;
+import org.springframework.beans.factory.DisposableBean;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.core.annotation.MergedAnnotation;
+import org.springframework.scheduling.annotation.SchedulingConfigurer;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.util.Assert;
+import org.springframework.util.ClassUtils;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
+
+/** Validates and registers the {@link Locked#oncePerPeriod} methods, and manages their startup and shutdown. */
+public final class PeriodicJobRegistry extends GracefulLifecycle implements SchedulingConfigurer, DisposableBean {
+
+    private final Map<String, Entry> byLockName = new ConcurrentHashMap<>();
+    private final Disposable.Composite untilShutdown = Disposables.composite();
+    private final Set<String> reported = ConcurrentHashMap.newKeySet();
+    private final CronZoneResolver zones;
+    private final RunningCalls calls = new RunningCalls();
+    private volatile Mono<Void> drained = Mono.empty();
+
+    private record Entry(PeriodicJob job, Class<?> beanClass, boolean catchesUp) {
+        /** Two unrelated beans that inherit one method are different jobs. */
+        boolean isSameJob(Entry other) {
+            return job.method().equals(other.job.method())
+                    && (beanClass.isAssignableFrom(other.beanClass) || other.beanClass.isAssignableFrom(beanClass));
+        }
+    }
+
+    public PeriodicJobRegistry(ConfigurableListableBeanFactory beans) {
+        super(beans);
+        this.zones = new CronZoneResolver(beans);
+    }
+
+    /**
+     * Returns the method's job, or null if its calls are not limited to one per period.
+     *
+     * @param request the settings of the first annotation
+     * @throws IllegalArgumentException if the annotations do not describe a valid job
+     */
+    public @Nullable PeriodicJob register(
+            Method method,
+            Class<?> targetClass,
+            List<MergedAnnotation<Locked>> annotations,
+            LockRequest request,
+            boolean hasConstantName) {
+        if (annotations.stream().noneMatch(each -> each.getBoolean("oncePerPeriod") || each.getBoolean("catchUp"))) {
+            return null;
+        }
+        MergedAnnotation<Locked> annotation = annotations.get(0);
+
+        Assert.isTrue(
+                annotations.size() == 1 && hasConstantName,
+                "oncePerPeriod needs a single lock whose name has no #{...} expression");
+        Assert.isTrue(annotation.getBoolean("oncePerPeriod"), "catchUp needs oncePerPeriod = true");
+        Assert.isTrue(
+                annotation.getEnum("onBusy", Locked.OnBusy.class) != Locked.OnBusy.FAIL,
+                "oncePerPeriod skips a call that finds the lock held, which contradicts onBusy = FAIL");
+        Assert.isTrue(
+                ClassUtils.isPresent("io.reactivelock.recipes.LockedJob", beans.getBeanClassLoader()),
+                "oncePerPeriod needs io.reactivelock:reactive-lock-recipes on the class path");
+        PeriodicJob job = PeriodicJob.of(
+                method,
+                beans.getBean(LockClient.class),
+                request,
+                new EmbeddedValueResolver(beans),
+                zones,
+                calls,
+                this::isClosing);
+        if (job == null) {
+            return null;
+        }
+        Entry entry = new Entry(job, ClassUtils.getUserClass(targetClass), annotation.getBoolean("catchUp"));
+        Entry owner = byLockName.computeIfAbsent(request.name(), name -> entry);
+        Assert.isTrue(
+                owner.isSameJob(entry),
+                "oncePerPeriod needs a separate lock name for each job, but "
+                        + ClassUtils.getQualifiedMethodName(owner.job().method(), owner.beanClass())
+                        + " uses the same name");
+        if (isRunning()) {
+            onStart();
+        }
+        return owner.job();
+    }
+
+    /** Spring calls this only if scheduling is enabled, so a test slice without scheduling runs no job. */
+    @Override
+    public void configureTasks(ScheduledTaskRegistrar registrar) {
+        zones.setRegistrar(registrar);
+        byLockName.values().stream().filter(Entry::catchesUp).forEach(entry -> {
+            for (String name : beans.getSingletonNames()) {
+                Object bean = beans.getSingleton(name);
+                if (bean != null && entry.beanClass().isAssignableFrom(AopProxyUtils.ultimateTargetClass(bean))) {
+                    CatchUpTask catchUp = new CatchUpTask(registrar, entry.job(), bean);
+                    untilShutdown.add(catchUp);
+                    registrar.addOneTimeTask(catchUp, Duration.ZERO);
+                }
+            }
+        });
+    }
+
+    /** Cron triggers still fire during a graceful shutdown. Skipping them leaves the period to a healthy instance. */
+    @Override
+    protected void onClosing() {
+        drained = calls.drain();
+    }
+
+    /** Registers the jobs for monitoring even if scheduling is off, so that a job that never runs is reported. */
+    @Override
+    protected void onStart() {
+        byLockName.forEach((name, entry) -> {
+            if (reported.add(name)) {
+                untilShutdown.add(entry.job().runner().schedule().register());
+            }
+        });
+    }
+
+    /**
+     * Waits for running jobs within Spring's shutdown timeout, because their periods are never repeated. Spring's
+     * schedulers wait neither for reactive methods nor for virtual threads.
+     */
+    @Override
+    protected Mono<Void> onStop() {
+        return drained;
+    }
+
+    @Override
+    public void destroy() {
+        untilShutdown.dispose();
+    }
+}

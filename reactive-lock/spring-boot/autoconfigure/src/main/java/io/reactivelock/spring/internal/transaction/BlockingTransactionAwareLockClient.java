@@ -1,0 +1,90 @@
+package io.reactivelock.spring.internal.transaction;
+
+import io.reactivelock.DelegatingLockClient;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.internal.Callers;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.spring.internal.orm.OrmSessions;
+import org.jspecify.annotations.Nullable;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import reactor.core.publisher.Mono;
+
+/**
+ * The delegate of the {@code BlockingLockClient}, called on the thread that will hold the lock. Rejects locking inside
+ * a transaction unless {@link BlockingTransactionPolicy} allows it, and discards entities that were loaded before the
+ * lock.
+ */
+final class BlockingTransactionAwareLockClient extends DelegatingLockClient {
+    BlockingTransactionAwareLockClient(LockClient locks) {
+        super(locks);
+    }
+
+    @Override
+    public Mono<Lease> acquire(LockRequest request) {
+        return prepareThread(request, false, locks().acquire(request));
+    }
+
+    @Override
+    public Mono<Lease> tryAcquire(LockRequest request) {
+        return prepareThread(request, true, locks().tryAcquire(request));
+    }
+
+    private Mono<Lease> prepareThread(LockRequest request, boolean isSingleTry, Mono<Lease> acquire) {
+        String lock = request.name();
+        Lease outer = request.isReentrant() ? Callers.outerLease(lock).orElse(null) : null;
+        if (outer != null && isLockHeld(outer)) {
+            if (ThreadLeases.ownNamed(lock).isEmpty()) {
+                OrmSessions.forgetEarlierReads(lock); // another nested call may have changed those entities
+            }
+            TransactionBoundLease bound = bindLease(outer);
+            return bound == null
+                    ? acquire
+                    : bound.acquire(locks(), request, isSingleTry)
+                            .flatMap(lease -> acquire.contextWrite(lease::putInto));
+        }
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && !BlockingTransactionPolicy.isLockingAllowed()
+                && !BlockingTransactionPolicy.isTestManaged()) {
+            Mono<Lease> rejection = Mono.error(ReactiveTransactionAwareLockClient.lockInsideTransaction(
+                    lock, TransactionSynchronizationManager.getCurrentTransactionName()));
+            return outer == null ? rejection : outer.failIfLost().then(rejection);
+        }
+        OrmSessions.forgetEarlierReads(lock);
+        return acquire;
+    }
+
+    /** Returns whether the lock is still held. A task may outlive the nested call that started it. */
+    private static boolean isLockHeld(Lease outer) {
+        TurnState state = KnownTurns.of(outer.token());
+        return state == null ? outer.isValid() : state.isLockHeld();
+    }
+
+    /** Returns the lease bound to the current transaction, binding one if needed. Null without a transaction. */
+    private static @Nullable TransactionBoundLease bindLease(Lease outer) {
+        TransactionBoundLease.Key key = new TransactionBoundLease.Key(outer);
+        if (TransactionSynchronizationManager.getResource(key) instanceof TransactionBoundLease existing) {
+            return existing;
+        }
+        if (!TransactionSynchronizationManager.isActualTransactionActive()
+                || TransactionCompletionTracker.isCompleted()) {
+            return null;
+        }
+        TransactionBoundLease bound = new TransactionBoundLease(outer);
+        TransactionSynchronizationManager.bindResource(key, bound);
+        Runnable stopSharing = Callers.lendToTasks(outer, bound::current);
+        TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+            @Override
+            public void afterCompletion(int status) {
+                TransactionSynchronizationManager.unbindResource(key);
+                stopSharing.run();
+                bound.release();
+            }
+        });
+        return bound;
+    }
+}

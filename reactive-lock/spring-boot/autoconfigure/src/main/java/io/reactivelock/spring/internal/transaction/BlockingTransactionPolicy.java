@@ -1,0 +1,161 @@
+package io.reactivelock.spring.internal.transaction;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.spring.internal.OptionalClasses;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.test.context.transaction.TestTransaction;
+import org.springframework.transaction.CannotCreateTransactionException;
+import org.springframework.transaction.NoTransactionException;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
+import org.springframework.transaction.support.ResourceHolder;
+import org.springframework.transaction.support.ResourceTransactionManager;
+import org.springframework.transaction.support.TransactionSynchronization;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+
+/**
+ * Decides what happens when a blocking {@code @Locked} method is called inside a transaction.
+ *
+ * <ul>
+ *   <li>If the transaction began under the same lock, the method joins it.
+ *   <li>If it has already completed, as in a {@code @TransactionalEventListener}, it is suspended for the call.
+ *   <li>If the method suspends it or uses another transaction manager, the call is allowed.
+ *   <li>If it is test-managed, the method joins it, and {@link TestTransactionFence} checks the token.
+ *   <li>Otherwise, {@link BlockingTransactionAwareLockClient} rejects the call.
+ * </ul>
+ */
+public final class BlockingTransactionPolicy {
+    private static final boolean HAS_SPRING_TEST =
+            OptionalClasses.has("org.springframework.test.context.transaction.TestTransaction");
+
+    /** Set while a call is allowed to acquire locks inside a transaction. The value unregisters that waiter. */
+    private static final ThreadLocal<@Nullable Runnable> LOCKING_ALLOWED = new ThreadLocal<>();
+
+    private final BeanFactory beans;
+    private final Predicate<Advisor> isLockAdvisor;
+    private final PoolStarvationDiagnostics waiters = new PoolStarvationDiagnostics();
+
+    public BlockingTransactionPolicy(BeanFactory beans, Predicate<Advisor> isLockAdvisor) {
+        this.beans = beans;
+        this.isLockAdvisor = isLockAdvisor;
+    }
+
+    /** Returns a client that enforces this policy. */
+    public static LockClient enforceOn(LockClient locks) {
+        return new BlockingTransactionAwareLockClient(locks);
+    }
+
+    /** Applies this policy around a callback that acquires the locks and invokes the method. */
+    public Optional<Object> around(ProxyMethodInvocation call, ThreadLeases.Call<Optional<Object>, Throwable> locked)
+            throws Throwable {
+        if (TransactionSynchronizationManager.isActualTransactionActive()
+                && TransactionCompletionTracker.isCompleted()) {
+            return suspendCompleted(() -> allowLocking(locked));
+        }
+        if (TransactionSynchronizationManager.isActualTransactionActive() && hasOwnTransaction(call)) {
+            return allowLocking(locked);
+        }
+        try {
+            return locked.run();
+        } catch (CannotCreateTransactionException | LockTimeoutException e) {
+            throw waiters.explain(e);
+        }
+    }
+
+    private boolean hasOwnTransaction(ProxyMethodInvocation call) {
+        return DeclaredTransaction.of(call, isLockAdvisor)
+                .filter(declared -> declared.suspendsExisting()
+                        || (declared.joinsOrCreates()
+                                && declared.manager(beans) instanceof ResourceTransactionManager manager
+                                && !TransactionSynchronizationManager.hasResource(manager.getResourceFactory())))
+                .isPresent();
+    }
+
+    private Optional<Object> allowLocking(ThreadLeases.Call<Optional<Object>, Throwable> locked) throws Throwable {
+        LOCKING_ALLOWED.set(waiters.register());
+        try {
+            return locked.run();
+        } catch (CannotCreateTransactionException | LockTimeoutException e) {
+            throw waiters.explain(e);
+        } finally {
+            onLocksAcquired();
+        }
+    }
+
+    /** Revokes the permission to lock inside the transaction, so that nested calls do not inherit it. */
+    public static void onLocksAcquired() {
+        Runnable unregister = LOCKING_ALLOWED.get();
+        if (unregister != null) {
+            LOCKING_ALLOWED.remove();
+            unregister.run();
+        }
+    }
+
+    static boolean isLockingAllowed() {
+        return LOCKING_ALLOWED.get() != null;
+    }
+
+    /**
+     * Suspends a completed transaction. Spring keeps it bound during its callbacks, so the method would otherwise join
+     * it, and its writes would never commit.
+     */
+    private static Optional<Object> suspendCompleted(ThreadLeases.Call<Optional<Object>, Throwable> locked)
+            throws Throwable {
+        Map<Object, Object> holders = new HashMap<>(TransactionSynchronizationManager.getResourceMap());
+        holders.values().removeIf(resource -> !(resource instanceof ResourceHolder));
+        List<TransactionSynchronization> callbacks = TransactionSynchronizationManager.isSynchronizationActive()
+                ? TransactionSynchronizationManager.getSynchronizations()
+                : null;
+        String name = TransactionSynchronizationManager.getCurrentTransactionName();
+        boolean isReadOnly = TransactionSynchronizationManager.isCurrentTransactionReadOnly();
+        Integer isolation = TransactionSynchronizationManager.getCurrentTransactionIsolationLevel();
+        holders.keySet().forEach(TransactionSynchronizationManager::unbindResourceIfPossible);
+        TransactionSynchronizationManager.clear();
+        try {
+            return locked.run();
+        } finally {
+            holders.forEach(TransactionSynchronizationManager::bindResource);
+            if (callbacks != null) {
+                TransactionSynchronizationManager.initSynchronization();
+                callbacks.forEach(TransactionSynchronizationManager::registerSynchronization);
+            }
+            TransactionSynchronizationManager.setCurrentTransactionName(name);
+            TransactionSynchronizationManager.setCurrentTransactionReadOnly(isReadOnly);
+            TransactionSynchronizationManager.setCurrentTransactionIsolationLevel(isolation);
+            TransactionSynchronizationManager.setActualTransactionActive(true);
+        }
+    }
+
+    /**
+     * Returns whether the current transaction is test-managed, and no {@code @Transactional} method has joined it.
+     * Locking inside such a method fails in production, so it must fail in tests too.
+     */
+    public static boolean isTestManaged() {
+        return HAS_SPRING_TEST
+                && TransactionSynchronizationManager.isActualTransactionActive()
+                && SpringTestDelegate.isOnlyParticipant();
+    }
+
+    /** Inner class to avoid a hard dependency on spring-test. */
+    private static final class SpringTestDelegate {
+        static boolean isOnlyParticipant() {
+            if (!TestTransaction.isActive()) {
+                return false;
+            }
+            try {
+                return !TransactionAspectSupport.currentTransactionStatus().hasTransaction();
+            } catch (NoTransactionException noMethod) {
+                return true;
+            }
+        }
+    }
+}

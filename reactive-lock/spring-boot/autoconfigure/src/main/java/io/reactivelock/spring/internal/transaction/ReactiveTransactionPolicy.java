@@ -1,0 +1,96 @@
+package io.reactivelock.spring.internal.transaction;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.spring.internal.OptionalClasses;
+import java.util.Objects;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import org.springframework.aop.Advisor;
+import org.springframework.aop.ProxyMethodInvocation;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.r2dbc.connection.R2dbcTransactionManager;
+import org.springframework.transaction.ReactiveTransactionManager;
+import org.springframework.transaction.TransactionManager;
+import org.springframework.transaction.reactive.TransactionContext;
+import org.springframework.transaction.reactive.TransactionSynchronizationManager;
+import reactor.core.publisher.Flux;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/**
+ * Decides whether a reactive {@code @Locked} method may acquire its locks inside the subscriber's transaction. It may
+ * if it suspends that transaction, because its own writes then commit before the locks are released.
+ */
+public final class ReactiveTransactionPolicy {
+    private static final boolean HAS_R2DBC =
+            OptionalClasses.has("org.springframework.r2dbc.connection.R2dbcTransactionManager");
+
+    private final BeanFactory beans;
+    private final Predicate<Advisor> isLockAdvisor;
+    private final PoolStarvationDiagnostics waiters = new PoolStarvationDiagnostics();
+
+    public ReactiveTransactionPolicy(BeanFactory beans, Predicate<Advisor> isLockAdvisor) {
+        this.beans = beans;
+        this.isLockAdvisor = isLockAdvisor;
+    }
+
+    /** Returns a post-processor that makes every {@link LockClient} bean enforce this policy. */
+    public static BeanPostProcessor lockClientPostProcessor() {
+        return new ReactiveTransactionAwareLockClient.PostProcessor();
+    }
+
+    static @Nullable TransactionContext current(ContextView context) {
+        return context.getOrDefault(TransactionContext.class, null);
+    }
+
+    /** Returns whether the subscriber is currently allowed to acquire locks inside its transaction. */
+    static boolean isLockingAllowed(ContextView context) {
+        return context.hasKey(ReactiveTransactionPolicy.class);
+    }
+
+    /** Revokes the permission to lock inside the transaction, so that nested calls do not inherit it. */
+    public static Context onLocksAcquired(Context context) {
+        context.<Runnable>getOrEmpty(ReactiveTransactionPolicy.class).ifPresent(Runnable::run);
+        return context.delete(ReactiveTransactionPolicy.class);
+    }
+
+    /** Allows the publisher to acquire locks inside the transaction, until {@link #onLocksAcquired}. */
+    public Flux<Object> allowLocking(Publisher<Object> locked) {
+        Runnable unregister = waiters.register();
+        return Flux.from(locked)
+                .onErrorMap(waiters::explain)
+                .doFinally(end -> unregister.run())
+                .contextWrite(context -> context.put(ReactiveTransactionPolicy.class, unregister));
+    }
+
+    public boolean suspendsTransaction(ContextView context, ProxyMethodInvocation call) {
+        TransactionContext outer = current(context);
+        return outer != null
+                && outer.isActualTransactionActive()
+                && DeclaredTransaction.of(call, isLockAdvisor)
+                        .filter(declared -> declared.suspendsExisting() && suspendsAll(declared, outer))
+                        .isPresent();
+    }
+
+    /** Checks that no other manager has a transaction, whose connection would stay bound and unfenced. */
+    private boolean suspendsAll(DeclaredTransaction declared, TransactionContext outer) {
+        if (beans.getBeanProvider(ReactiveTransactionManager.class).stream().count() == 1) {
+            return true;
+        }
+        long connections = outer.getResources().keySet().stream()
+                .filter(key -> !(key instanceof TransactionBoundLease.Key))
+                .count();
+        return HAS_R2DBC && connections == 1 && R2dbcDelegate.owns(declared.manager(beans), outer);
+    }
+
+    /** Inner class to avoid a hard dependency on spring-r2dbc. */
+    private static final class R2dbcDelegate {
+        static boolean owns(@Nullable TransactionManager manager, TransactionContext transaction) {
+            return manager instanceof R2dbcTransactionManager r2dbc
+                    && new TransactionSynchronizationManager(transaction)
+                            .hasResource(Objects.requireNonNull(r2dbc.getConnectionFactory()));
+        }
+    }
+}

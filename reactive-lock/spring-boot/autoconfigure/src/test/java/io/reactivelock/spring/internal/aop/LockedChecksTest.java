@@ -1,0 +1,411 @@
+package io.reactivelock.spring.internal.aop;
+
+import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.spring.locked.LockedContexts.leaseName;
+import static io.reactivelock.spring.locked.LockedContexts.withLocks;
+import static io.reactivelock.spring.locked.LockedContexts.withoutLocks;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.reactivelock.DelegatingLockClient;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.Locked.Fencing;
+import io.reactivelock.spring.Locked.OnBusy;
+import io.reactivelock.spring.locked.AdvanceLog;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivex.rxjava3.core.Single;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.springframework.aop.support.AopUtils;
+import org.springframework.boot.diagnostics.FailureAnalysis;
+import org.springframework.boot.diagnostics.FailureAnalyzer;
+import org.springframework.boot.test.context.FilteredClassLoader;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.io.support.SpringFactoriesLoader;
+import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
+import reactor.core.publisher.ConnectableFlux;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+@DisplayName("@Locked at startup")
+class LockedChecksTest {
+    static class Blocking {
+        @Locked("a")
+        public String blocking() {
+            return "done";
+        }
+    }
+
+    static class Pending {
+        @Locked("a")
+        public Future<String> pending() {
+            return new CompletableFuture<>();
+        }
+    }
+
+    static class SkipsANumber {
+        @Locked(name = "a", onBusy = Locked.OnBusy.SKIP)
+        public int count() {
+            return 1;
+        }
+    }
+
+    static class Eager {
+        @Locked("a")
+        public CompletableFuture<String> eager() {
+            return new CompletableFuture<>();
+        }
+    }
+
+    static class TooSpecial {
+        @Locked("a")
+        public ConnectableFlux<String> connectable() {
+            return Flux.<String>empty().publish();
+        }
+    }
+
+    static class NeverEmpty {
+        @Locked(name = "a", onBusy = OnBusy.SKIP)
+        public Single<String> single() {
+            return Single.just("a");
+        }
+    }
+
+    static class Hidden {
+        @Locked("a")
+        private Mono<String> hidden() {
+            return leaseName();
+        }
+
+        public Mono<String> visible() {
+            return hidden();
+        }
+    }
+
+    static class Static {
+        @Locked("a")
+        public static Mono<String> noInstance() {
+            return leaseName();
+        }
+    }
+
+    static class Closed {
+        @Locked("a")
+        public final Mono<String> closed() {
+            return leaseName();
+        }
+    }
+
+    static class NoName {
+        @Locked
+        public Mono<String> unnamed() {
+            return leaseName();
+        }
+    }
+
+    static class Misspelt {
+        @Locked("item:#{#idd}")
+        public Mono<String> buy(String id) {
+            return leaseName();
+        }
+    }
+
+    static class MisspeltProperty {
+        @Locked("item:#{idd}")
+        public Mono<String> buy(String id) {
+            return leaseName();
+        }
+    }
+
+    /** Has names that look like expressions but are plain text. */
+    static class NotComputed {
+        @Locked("item:{id}")
+        public Mono<String> braces(String id) {
+            return leaseName();
+        }
+
+        @Locked("'item:' + id")
+        public Mono<String> expression(String id) {
+            return leaseName();
+        }
+
+        @Locked("{slot}:item:#{#id}")
+        public Mono<String> meant(String id) {
+            return leaseName();
+        }
+    }
+
+    static class Unparsable {
+        @Locked("item:#{#id +}")
+        public Mono<String> buy(String id) {
+            return leaseName();
+        }
+    }
+
+    static class NotATemplate {
+        @Locked("#id")
+        public Mono<String> buy(String id) {
+            return leaseName();
+        }
+    }
+
+    static class BadName {
+        @Locked("a\tb")
+        public Mono<String> buy() {
+            return leaseName();
+        }
+    }
+
+    static class NoProperty {
+        @Locked("${no.such.property}:a")
+        public Mono<String> buy() {
+            return leaseName();
+        }
+    }
+
+    static class NoWait {
+        @Locked(name = "a", waitTime = "0s")
+        public void buy() {}
+    }
+
+    static class EachOfNothing {
+        @Locked(name = "item", each = true)
+        public void buy() {}
+    }
+
+    static class BadDuration {
+        @Locked(name = "a", leaseTime = "${lease}")
+        public Mono<String> buy() {
+            return leaseName();
+        }
+    }
+
+    static class HoldsTooLong {
+        @Locked(name = "a", leaseTime = "10s", holdAtLeast = "11s")
+        public Mono<String> buy() {
+            return leaseName();
+        }
+    }
+
+    static class NoProfile {
+        @Locked(name = "a", profile = "shipments")
+        public Mono<String> buy() {
+            return leaseName();
+        }
+    }
+
+    public static class NeedsGuard {
+        @Locked(name = "a", fenced = Fencing.TRUE)
+        public Mono<String> buy() {
+            return leaseName();
+        }
+    }
+
+    @Locked("a")
+    static class StreamingType {
+        public Mono<String> reactive() {
+            return leaseName();
+        }
+
+        public Stream<String> lazy() {
+            return Stream.of("done");
+        }
+    }
+
+    public static class Fine {
+        @Locked(name = "a", leaseTime = "5s", holdAtLeast = "4s", waitTime = "1s", maxHold = "PT1M")
+        public Mono<String> buy() {
+            return leaseName();
+        }
+
+        public String blocking() {
+            return "done";
+        }
+    }
+
+    static class WithoutAnnotations {
+        public String blocking() {
+            return "done";
+        }
+    }
+
+    static Stream<Arguments> broken() {
+        return Stream.of(
+                Arguments.of(
+                        new Pending(),
+                        "@Locked(\"a\") on " + Pending.class.getName()
+                                + ".pending: it returns java.util.concurrent.Future, whose work would continue"),
+                Arguments.of(new SkipsANumber(), "int cannot be empty"),
+                Arguments.of(
+                        new StreamingType(), ".lazy: it returns java.util.stream.Stream, whose work would continue"),
+                Arguments.of(new Eager(), "it returns java.util.concurrent.CompletableFuture, which starts eagerly"),
+                Arguments.of(new TooSpecial(), "it returns reactor.core.publisher.ConnectableFlux"),
+                Arguments.of(new NeverEmpty(), "io.reactivex.rxjava3.core.Single cannot be empty"),
+                Arguments.of(new Hidden(), "a private or static method cannot be intercepted"),
+                Arguments.of(new Static(), "a private or static method cannot be intercepted"),
+                Arguments.of(new Closed(), "a final method cannot be intercepted by a subclass"),
+                Arguments.of(new NoName(), "the lock name is missing"),
+                Arguments.of(new Misspelt(), "the expression uses #idd, but the parameters are [#a0, #id, #p0]"),
+                Arguments.of(new MisspeltProperty(), "the expression uses idd, but the parameters are [#a0, #id, #p0]"),
+                Arguments.of(new Unparsable(), "the lock name cannot be parsed"),
+                Arguments.of(
+                        new NotATemplate(), "'#id' is plain text in this lock name and is not evaluated; write #{#id}"),
+                Arguments.of(new BadName(), "no control characters"),
+                Arguments.of(new NoProperty(), "no.such.property"),
+                Arguments.of(new NoWait(), "@Locked(onBusy = Locked.OnBusy.SKIP) or FAIL"),
+                Arguments.of(new EachOfNothing(), "each = true needs exactly one expression"),
+                Arguments.of(new BadDuration(), "leaseTime 'ten seconds' is not a duration"),
+                Arguments.of(
+                        new HoldsTooLong(), "the minimum hold time must be at most the lease time (10s), but was 11s"),
+                Arguments.of(new NoProfile(), "unknown profile 'shipments'; reactive-lock.profiles defines [payments]"),
+                Arguments.of(new NeedsGuard(), "fenced = TRUE needs a FencingGuard bean"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("broken")
+    @DisplayName("names the class, the method and the broken rule")
+    void namesTheMethodAndTheBrokenRule(Object bean, String rule) {
+        with(withLocks().withPropertyValues("lease=ten seconds"), bean)
+                .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
+                        .startsWith("@Locked(\"")
+                        .contains(" on " + bean.getClass().getName() + ".")
+                        .contains(rule));
+    }
+
+    @Test
+    void advisesMakingAPrivateOrStaticMethodAPublicInstanceMethod() {
+        for (Object bean : List.of(new Hidden(), new Static())) {
+            with(withLocks(), bean)
+                    .run(context -> assertThat(
+                                    analysis(context.getStartupFailure()).getAction())
+                            .contains("public instance method")
+                            .doesNotContain("Mono"));
+        }
+    }
+
+    @Test
+    void acceptsADurationWithAByteOrderMark() {
+        with(withLocks().withPropertyValues("lease=\uFEFF10s"), new BadDuration())
+                .run(context -> assertThat(context).hasNotFailed());
+    }
+
+    @SuppressWarnings("unchecked")
+    private static <T> ApplicationContextRunner with(ApplicationContextRunner runner, T bean) {
+        return runner.withBean((Class<T>) bean.getClass(), () -> bean);
+    }
+
+    private static FailureAnalysis analysis(@Nullable Throwable startupFailure) {
+        Throwable failure = Objects.requireNonNull(startupFailure, "the application started");
+        return SpringFactoriesLoader.forDefaultResourceLocation(LockedChecksTest.class.getClassLoader())
+                .load(FailureAnalyzer.class, FailureHandler.handleMessage((others, failed) -> {}))
+                .stream()
+                .filter(InvalidLockedException.Analyzer.class::isInstance)
+                .map(analyzer -> analyzer.analyze(failure))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    @DisplayName("warns if a name mentions a parameter as plain text, and leaves the name unchanged")
+    void warnsOfAParameterInPlainText(CapturedOutput output) {
+        withLocks().withBean(NotComputed.class).run(context -> {
+            NotComputed bean = context.getBean(NotComputed.class);
+            assertThat(bean.braces("a").block(PATIENCE)).isEqualTo("item:{id}");
+            assertThat(bean.expression("a").block(PATIENCE)).isEqualTo("'item:' + id");
+            assertThat(bean.meant("a").block(PATIENCE)).isEqualTo("{slot}:item:a");
+        });
+        assertThat(output)
+                .containsOnlyOnce("NotComputed.braces: 'id' is plain text")
+                .containsOnlyOnce("NotComputed.expression: 'id' is plain text")
+                .contains("write #{#id}")
+                .doesNotContain("NotComputed.meant");
+    }
+
+    @Test
+    @DisplayName("says how to get the names of parameters that are not in the class file")
+    void explainsMissingParameterNames() throws NoSuchMethodException {
+        // the JDK is compiled without -parameters
+        assertThatIllegalArgumentException()
+                .isThrownBy(
+                        () -> LockNameTemplate.parse("item:#{#str}", String.class.getMethod("concat", String.class)))
+                .withMessageContaining("-parameters");
+        LockNameTemplate.parse("item:#{#p0}", String.class.getMethod("concat", String.class));
+    }
+
+    @Test
+    @DisplayName("rejects a request outside the backend's limits, before anything is sent")
+    void rejectsARequestOutsideTheBackendsLimits() {
+        withoutLocks()
+                .withBean(
+                        LockClient.class,
+                        () -> new DelegatingLockClient(LockClient.create(InMemoryLockBackend.create())) {
+                            @Override
+                            public Mono<Lease> tryAcquire(LockRequest request) {
+                                throw new IllegalArgumentException("the lease time with this backend is a day, not 5s");
+                            }
+                        })
+                .withBean(Fine.class)
+                .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
+                        .contains("the lease time with this backend is a day, not 5s"));
+    }
+
+    @Test
+    @DisplayName("fails without a client, or with several guards and no primary one")
+    void failsWithoutAClientOrAUniqueGuard() {
+        withoutLocks()
+                .withBean(Fine.class)
+                .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
+                        .contains("there is no LockClient bean"));
+        withLocks()
+                .withBean(Fine.class)
+                .withBean("one", FencingGuard.class, AdvanceLog::new)
+                .withBean("two", FencingGuard.class, AdvanceLog::new)
+                .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
+                        .contains("[one, two]", "guard = "));
+    }
+
+    @Test
+    @DisplayName("leaves other beans alone, and is off when locks are disabled")
+    void leavesOtherBeansAloneAndCanBeDisabled() {
+        withLocks().withBean(Fine.class).withBean(WithoutAnnotations.class).run(context -> {
+            assertThat(AopUtils.isAopProxy(context.getBean(Fine.class))).isTrue();
+            assertThat(AopUtils.isAopProxy(context.getBean(WithoutAnnotations.class)))
+                    .isFalse();
+        });
+        withoutLocks()
+                .withBean(Blocking.class)
+                .withPropertyValues("reactive-lock.enabled=false")
+                .run(context ->
+                        assertThat(context.getBean(Blocking.class).blocking()).isEqualTo("done"));
+    }
+
+    @Test
+    @DisplayName("looks for no guard if none is on the class path")
+    void looksForNoGuardWithoutTheLibrary() {
+        ApplicationContextRunner runner = withLocks()
+                .withBean("guard", AdvanceLog.class, AdvanceLog::new)
+                .withClassLoader(new FilteredClassLoader(FencingGuard.class));
+
+        runner.withBean(Fine.class).run(context -> assertThat(context).hasNotFailed());
+        runner.withBean(NeedsGuard.class)
+                .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
+                        .contains("fenced = TRUE needs a FencingGuard bean"));
+    }
+}

@@ -1,0 +1,501 @@
+package io.reactivelock.spring.internal.leader;
+
+import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.recipes.Leader;
+import io.reactivelock.recipes.LeaderElection;
+import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.LockProfiles;
+import io.reactivelock.spring.locked.LeaderOnlyAutoConfiguration;
+import io.reactivelock.spring.locked.LockedContexts;
+import io.reactivelock.testkit.FaultyLockBackend;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testkit.LockFault;
+import io.reactivelock.testkit.LockOperation;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
+import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.AnnotationConfigApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Lazy;
+import org.springframework.context.event.ContextClosedEvent;
+import org.springframework.context.event.EventListener;
+import org.springframework.context.support.DefaultLifecycleProcessor;
+import org.springframework.scheduling.annotation.EnableScheduling;
+import org.springframework.scheduling.annotation.Scheduled;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.test.scheduler.VirtualTimeScheduler;
+
+@DisplayName("@LeaderOnly")
+class LeaderOnlyTest {
+    private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+    private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
+    private final FaultyLockBackend network = FaultyLockBackend.around(server, time);
+    private final List<AnnotationConfigApplicationContext> instances = new ArrayList<>();
+    private final Fence fence = new Fence();
+    private LockRequest defaults = LockRequest.of("defaults");
+
+    /** An application's own guard, which tells the lock client nothing about its rejections. */
+    private static final class Fence implements FencingGuard {
+        private static final long RAISED = 4_000_000_000_000_000L;
+
+        private long highest;
+        private boolean isDeleted;
+
+        /** Deletes the fence as cleanup does, which keeps rejecting the deleted tokens. */
+        void delete() {
+            isDeleted = true;
+            highest = RAISED;
+        }
+
+        @Override
+        public Mono<Void> advance(String resource, FencingToken token) {
+            return Mono.fromRunnable(() -> check(token.value()));
+        }
+
+        void check(long token) {
+            if (token < highest) {
+                throw new StaleTokenException("billing", token, highest, null);
+            }
+            highest = token;
+            isDeleted = false;
+        }
+
+        @Override
+        public Mono<FencingToken> highestToken(String resource) {
+            return Mono.fromSupplier(() -> isDeleted ? null : new FencingToken(highest, NOBODY, resource));
+        }
+
+        @Override
+        public FencingGuardOptions options() {
+            return FencingGuardOptions.defaults();
+        }
+    }
+
+    static class Billing {
+        final Sinks.One<Long> work = Sinks.one();
+
+        @LeaderOnly("billing")
+        public Mono<Long> token() {
+            return LockedContexts.token();
+        }
+
+        @LeaderOnly("billing")
+        public Optional<Long> blockingToken(Runnable meanwhile) {
+            meanwhile.run();
+            return HeldLock.current().map(lease -> lease.token().value());
+        }
+
+        @LeaderOnly("billing")
+        public Mono<Long> run(Mono<Long> body) {
+            return body;
+        }
+
+        @LeaderOnly("${election:billing}")
+        public Mono<Long> work() {
+            return work.asMono();
+        }
+    }
+
+    /** Its schedule never fires during a test. */
+    static class Report {
+        @Scheduled(initialDelay = 1, timeUnit = TimeUnit.DAYS)
+        @LeaderOnly("billing")
+        public Optional<Long> token() {
+            return HeldLock.current().map(lease -> lease.token().value());
+        }
+    }
+
+    static class DisabledReport {
+        @Scheduled(cron = "${report.cron:-}")
+        @LeaderOnly("billing")
+        public Flux<Long> tokenUntilCancelled() {
+            return LockedContexts.token().concatWith(Mono.never());
+        }
+    }
+
+    @EnableScheduling
+    static class Scheduling {}
+
+    @Lazy
+    static class LazyBilling extends Billing {}
+
+    static class Outbox {
+        private final AtomicBoolean flushed = new AtomicBoolean();
+
+        @EventListener(ContextClosedEvent.class)
+        @LeaderOnly("billing")
+        public void flush() {
+            flushed.set(true);
+        }
+
+        public AtomicBoolean flushed() {
+            return flushed;
+        }
+    }
+
+    static class Counting {
+        @LeaderOnly("billing")
+        public int run() {
+            return 1;
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ImportAutoConfiguration({PropertyPlaceholderAutoConfiguration.class, LeaderOnlyAutoConfiguration.class})
+    static class Instance {
+        @Bean
+        DefaultLifecycleProcessor lifecycleProcessor() {
+            DefaultLifecycleProcessor processor = new DefaultLifecycleProcessor();
+            processor.setTimeoutPerShutdownPhase(1);
+            return processor;
+        }
+
+        @Bean
+        LockClient locks(FaultyLockBackend network, VirtualTimeScheduler time) {
+            return LockClient.create(network, LockClientOptions.defaults().scheduler(time));
+        }
+    }
+
+    private AnnotationConfigApplicationContext start(Class<?>... beans) {
+        AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
+        context.registerBean(FaultyLockBackend.class, () -> network);
+        context.registerBean(VirtualTimeScheduler.class, () -> time);
+        context.registerBean(Fence.class, () -> fence);
+        context.registerBean(LockProfiles.class, () -> new LockProfiles(defaults, Map.of()));
+        context.register(Instance.class);
+        context.register(beans);
+        instances.add(context);
+        context.refresh();
+        time.advanceTimeBy(Duration.ofSeconds(2));
+        return context;
+    }
+
+    private static Billing billing(AnnotationConfigApplicationContext instance) {
+        return instance.getBean(Billing.class);
+    }
+
+    @AfterEach
+    void close() {
+        instances.forEach(AnnotationConfigApplicationContext::close);
+    }
+
+    @Test
+    @DisplayName("runs on one instance with the token of its term, and on the next instance after that term")
+    void runsOnlyOnTheLeader() {
+        AnnotationConfigApplicationContext first = start(Billing.class);
+        AnnotationConfigApplicationContext second = start(Billing.class);
+        Long token = billing(first).token().block(PATIENCE);
+        assertThat(token).isPositive();
+        assertThat(billing(second).token().block(PATIENCE)).isNull();
+        Leader leader = second.getBean(LeaderElection.class)
+                .leader(LockRequest.of("billing"))
+                .block(PATIENCE);
+        assertThat(Objects.requireNonNull(leader).token()).isEqualTo(token);
+
+        first.close();
+        time.advanceTimeBy(Duration.ofSeconds(2));
+        assertThat(billing(second).token().block(PATIENCE)).isGreaterThan(Objects.requireNonNull(token));
+    }
+
+    @Test
+    @DisplayName("runs a blocking method under the term's lease, skips it elsewhere, and reports a lost term")
+    void runsBlockingWork() {
+        Billing leader = billing(start(Billing.class));
+        Billing follower = billing(start(Billing.class));
+
+        assertThat(leader.blockingToken(() -> {}))
+                .isEqualTo(leader.token().blockOptional(PATIENCE))
+                .isPresent();
+        assertThat(follower.blockingToken(() -> fail("the follower ran"))).isEmpty();
+        assertThatThrownBy(() -> leader.blockingToken(() -> {
+                    server.endLease("billing");
+                    time.advanceTimeBy(Duration.ofSeconds(1));
+                }))
+                .isInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    @DisplayName("cancels the work of a lost term, and reports the loss")
+    void failsTheWorkWhenTheTermIsLost() {
+        AnnotationConfigApplicationContext first = start(Billing.class);
+        List<Throwable> ends = new ArrayList<>();
+        billing(first).work().subscribe(value -> {}, ends::add);
+        server.endLease("billing");
+        time.advanceTimeBy(Duration.ofSeconds(1));
+        assertThat(ends).hasSize(1).first().isInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    @DisplayName("fails work that outlasts the shutdown timeout, so that it does not look like a success")
+    void failsTheWorkOnShutdown() {
+        AnnotationConfigApplicationContext first = start(Billing.class);
+        List<Object> ends = new ArrayList<>();
+        billing(first).work().subscribe(value -> {}, ends::add, () -> ends.add("the invoices are marked as sent"));
+        first.close();
+        time.advanceTimeBy(Duration.ofSeconds(1));
+        assertThat(ends).hasSize(1).first().isInstanceOf(LeaseLostException.class);
+    }
+
+    @Test
+    @DisplayName("G9: leads again after its locks were refused for longer than any delay")
+    void leadsAgainAfterTheStoreRejectedItsRequests() {
+        network.always(LockOperation.ENQUEUE, LockFault.refuse(Kind.PERMANENT));
+        AnnotationConfigApplicationContext first = start(Billing.class);
+        time.advanceTimeBy(Duration.ofMinutes(5));
+        assertThat(billing(first).token().block(PATIENCE)).isNull();
+        network.heal();
+        time.advanceTimeBy(Duration.ofSeconds(30));
+        assertThat(billing(first).token().block(PATIENCE)).isPositive();
+    }
+
+    @Test
+    @DisplayName("is refused on a method whose result cannot be empty")
+    void rejectsAResultThatCannotBeEmpty() {
+        assertThatThrownBy(() -> start(Counting.class)).hasStackTraceContaining("@LeaderOnly on");
+    }
+
+    @Test
+    void leadsAgainAfterItsContextRestarts() {
+        AnnotationConfigApplicationContext instance = start(Billing.class);
+        instance.stop();
+        assertThat(billing(instance).token().block(PATIENCE)).isNull();
+        instance.start();
+        time.advanceTimeBy(Duration.ofSeconds(2));
+        assertThat(billing(instance).token().block(PATIENCE)).isPositive();
+    }
+
+    @Test
+    void keepsLeadingWhenAChildContextCloses() {
+        AnnotationConfigApplicationContext instance = start(Billing.class);
+        try (AnnotationConfigApplicationContext child = new AnnotationConfigApplicationContext()) {
+            child.setParent(instance);
+            child.refresh();
+        }
+        assertThat(billing(instance).token().block(PATIENCE)).isPositive();
+    }
+
+    @Test
+    @DisplayName("I12: leads if it starts after the fences were raised")
+    void leadsIfTheFenceWasRaisedBeforeStartup() {
+        fence.check(Fence.RAISED);
+        assertThat(billing(start(Billing.class)).token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    @DisplayName("I12: recovers from a raise although no call fails, and one never ends")
+    void recoversFromARaisedFenceWithoutAFailedCall() {
+        Billing leader = billing(start(Billing.class));
+        CompletableFuture<Long> endless = leader.work().toFuture();
+        fence.check(Fence.RAISED);
+        time.advanceTimeBy(defaults.leaseTime().plusSeconds(15));
+
+        assertThat(endless).isCompletedExceptionally();
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    @DisplayName("I12: recovers from a deleted fence although no call fails")
+    void recoversFromADeletedFence() {
+        Billing leader = billing(start(Billing.class));
+
+        fence.delete();
+        time.advanceTimeBy(Duration.ofSeconds(12));
+
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    void checksItsFenceAsSoonAsAWriteFails() {
+        Billing leader = billing(start(Billing.class));
+        fence.delete();
+        Exception missing = new FencingGuardException(FencingGuardException.Kind.PERMANENT, "no fence row", null);
+
+        assertThatThrownBy(leader.run(Mono.error(missing))::block).isSameAs(missing);
+        time.advanceTimeBy(Duration.ofSeconds(2));
+
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    void keepsItsTermIfTheGuardRestoresTheFence() {
+        Billing leader = billing(start(Billing.class));
+        long token = leader.token().blockOptional(PATIENCE).orElseThrow();
+
+        fence.isDeleted = true;
+        time.advanceTimeBy(Duration.ofSeconds(12));
+
+        assertThat(leader.token().block(PATIENCE)).isEqualTo(token);
+        assertThat(fence.isDeleted).isFalse();
+    }
+
+    @Test
+    void runsAListenerForTheClosedContext() {
+        AnnotationConfigApplicationContext instance = start(Outbox.class);
+        AtomicBoolean flushed = instance.getBean(Outbox.class).flushed();
+
+        instance.close();
+
+        assertThat(flushed).isTrue();
+    }
+
+    @Test
+    @DisplayName("I12: does not campaign without scheduling, or with a disabled cron expression")
+    void leavesTheElectionToAnInstanceWithASchedule() {
+        Report web = start(Report.class).getBean(Report.class);
+        start(Scheduling.class, DisabledReport.class);
+        Report worker = start(Scheduling.class, Report.class).getBean(Report.class);
+
+        assertThat(web.token()).isEmpty();
+        assertThat(worker.token()).isPresent();
+    }
+
+    @Test
+    void aSkippedDirectCallExcludesNoOtherInstance() {
+        AnnotationConfigApplicationContext worker = start(Scheduling.class, Report.class);
+        assertThat(start(Report.class).getBean(Report.class).token()).isEmpty();
+
+        worker.close();
+
+        assertThat(start(Report.class).getBean(Report.class).token()).isPresent();
+    }
+
+    @Test
+    void leadsOnlyForTheDurationOfADirectCall() {
+        Report web = start(Report.class).getBean(Report.class);
+        fence.check(Fence.RAISED);
+
+        assertThat(web.token().orElseThrow()).isGreaterThan(Fence.RAISED).isEqualTo(fence.highest);
+        assertThat(web.token()).isPresent();
+        assertThat(start(Scheduling.class, Report.class).getBean(Report.class).token())
+                .isPresent();
+    }
+
+    @Test
+    @DisplayName("I12: keeps direct calls on one instance, as an application with its own scheduler expects")
+    @ExtendWith(OutputCaptureExtension.class)
+    void keepsDirectCallsOnOneInstance(CapturedOutput output) {
+        AnnotationConfigApplicationContext first = start(Report.class);
+        Report second = start(Report.class).getBean(Report.class);
+
+        assertThat(first.getBean(Report.class).token()).isPresent();
+        time.advanceTimeBy(Duration.ofMinutes(5));
+        assertThat(second.token()).isEmpty();
+        assertThat(output).contains("another instance holds the lock 'billing:direct-calls'");
+
+        first.close();
+        assertThat(second.token()).isPresent();
+    }
+
+    @Test
+    void overlappingDirectCallsShareATermUntilTheLastOneEnds() {
+        AnnotationConfigApplicationContext web = start(Report.class, DisabledReport.class);
+        CompletableFuture<Long> token = new CompletableFuture<>();
+        Disposable running =
+                web.getBean(DisabledReport.class).tokenUntilCancelled().subscribe(token::complete);
+        assertThat(token).succeedsWithin(PATIENCE);
+
+        assertThat(web.getBean(Report.class).token()).contains(token.join());
+        Billing worker = billing(start(Billing.class));
+        assertThat(worker.token().block(PATIENCE)).isNull();
+
+        running.dispose();
+        time.advanceTimeBy(Duration.ofSeconds(2));
+        assertThat(worker.token().block(PATIENCE)).isGreaterThan(token.join());
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsIfTheStoreRejectsADirectCall(CapturedOutput output) {
+        Report web = start(Report.class).getBean(Report.class);
+        network.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
+
+        assertThat(web.token()).isEmpty();
+        assertThat(output).contains("could not acquire or keep its lock for a direct call");
+
+        network.heal();
+        assertThat(web.token()).isPresent();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void campaignsAndWarnsOnceALazyBeanAddsAMethodWithoutASchedule(CapturedOutput output) {
+        Billing lazy = billing(start(Report.class, LazyBilling.class));
+        Billing other = billing(start(Billing.class));
+
+        assertThat(other.token().block(PATIENCE)).isNull();
+        assertThat(lazy.token().block(PATIENCE)).isPositive();
+        assertThat(output).containsOnlyOnce("Report.token] are not scheduled on this instance, so they run nowhere");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @DisplayName("I12: steps down after a rejected write, once its other calls have ended")
+    void stepsDownAfterARejectedWrite(boolean isBlocking) {
+        Billing leader = billing(start(Billing.class));
+        long token = leader.token().blockOptional(PATIENCE).orElseThrow();
+        CompletableFuture<Long> other =
+                leader.run(Mono.delay(Duration.ofSeconds(3), time)).toFuture();
+        fence.check(Fence.RAISED);
+
+        Runnable write = () -> fence.check(token);
+        assertThatThrownBy(isBlocking ? () -> leader.blockingToken(write) : leader.run(Mono.fromRunnable(write))::block)
+                .isInstanceOf(StaleTokenException.class);
+        assertThat(leader.token().block(PATIENCE)).isNull();
+        time.advanceTimeBy(Duration.ofSeconds(5));
+
+        assertThat(other).isCompleted();
+        assertThat(leader.token().block(PATIENCE)).isGreaterThan(Fence.RAISED);
+    }
+
+    @Test
+    @DisplayName("I12: the default maximum hold time limits a call, and no default ends a healthy term")
+    void maxHoldLimitsOnlyACall() {
+        defaults = defaults.maxHold(Duration.ofSeconds(10)).withoutRenewal();
+        Billing leader = billing(start(Billing.class));
+        long token = leader.token().blockOptional(PATIENCE).orElseThrow();
+        time.advanceTimeBy(Duration.ofMinutes(5));
+        assertThat(leader.token().block(PATIENCE)).isEqualTo(token);
+
+        CompletableFuture<Long> hanging = leader.work().toFuture();
+        time.advanceTimeBy(Duration.ofSeconds(11));
+        assertThat(hanging)
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withCauseInstanceOf(LeaseLostException.class);
+    }
+}

@@ -1,0 +1,128 @@
+package io.reactivelock.spring.locked;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.spring.Locked;
+import java.lang.invoke.MethodHandles;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.springframework.aop.support.DefaultPointcutAdvisor;
+import org.springframework.asm.ClassWriter;
+import org.springframework.asm.Opcodes;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.support.BeanDefinitionBuilder;
+import org.springframework.beans.factory.support.BeanDefinitionRegistry;
+import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.core.Ordered;
+import org.springframework.retry.annotation.Backoff;
+import org.springframework.retry.annotation.RetryConfiguration;
+import org.springframework.retry.annotation.Retryable;
+
+@ExtendWith(OutputCaptureExtension.class)
+class AdviceOrderTest {
+    static class Shop {
+        @Retryable(backoff = @Backoff(delay = 1))
+        @Locked("item")
+        public void sell(List<Long> tokens) {
+            tokens.add(HeldLock.current().orElseThrow().token().value());
+            if (tokens.size() == 1) {
+                throw new IllegalStateException("the first try fails");
+            }
+        }
+
+        @Locked("item")
+        public void restock() {}
+    }
+
+    /** Stands for {@code @EnableRetry}, which would need AspectJ on the class path of all tests. */
+    static class Retries extends RetryConfiguration {
+        private static final long serialVersionUID = 1L;
+
+        private final int order;
+
+        Retries(int order) {
+            this.order = order;
+        }
+
+        @Override
+        public int getOrder() {
+            return order;
+        }
+    }
+
+    private static ApplicationContextRunner lazyShop(int retryOrder) {
+        return LockedContexts.withLocks()
+                .withBean(Shop.class, Shop::new, bean -> bean.setLazyInit(true))
+                .withBean(
+                        Retries.class,
+                        () -> new Retries(retryOrder),
+                        bean -> bean.setRole(BeanDefinition.ROLE_INFRASTRUCTURE));
+    }
+
+    private static List<Long> tokensOfTwoTries(Shop shop) {
+        List<Long> tokens = new CopyOnWriteArrayList<>();
+        shop.sell(tokens);
+        return tokens;
+    }
+
+    @Test
+    void warnsAtStartupIfRetriesRunInsideTheLock(CapturedOutput output) {
+        lazyShop(Ordered.LOWEST_PRECEDENCE - 1).run(context -> {
+            assertThat(output).contains("Shop.sell] run inside the lock", "set @EnableRetry(order = 2147482646)");
+
+            List<Long> tokens = tokensOfTwoTries(context.getBean(Shop.class));
+            assertThat(tokens).containsExactly(tokens.get(0), tokens.get(0));
+        });
+    }
+
+    @Test
+    void startsDespiteALazyBeanWithAMissingDependency(CapturedOutput output) throws IllegalAccessException {
+        ClassWriter bytes = new ClassWriter(0);
+        String name = "io/reactivelock/spring/locked/OptionalClient";
+        bytes.visit(Opcodes.V17, Opcodes.ACC_PUBLIC, name, null, "java/lang/Object", null);
+        bytes.visitMethod(Opcodes.ACC_PUBLIC | Opcodes.ACC_NATIVE, "use", "(Labsent/Library;)V", null, null);
+        Class<?> optional = MethodHandles.lookup().defineClass(bytes.toByteArray());
+
+        lazyShop(Ordered.LOWEST_PRECEDENCE - 1)
+                .withInitializer(context -> ((BeanDefinitionRegistry) context)
+                        .registerBeanDefinition(
+                                "optional",
+                                BeanDefinitionBuilder.rootBeanDefinition(optional)
+                                        .setLazyInit(true)
+                                        .getBeanDefinition()))
+                .run(context -> {
+                    assertThat(context).hasNotFailed();
+                    assertThat(output).contains("Shop.sell] run inside the lock");
+                });
+    }
+
+    @Test
+    void takesTheLockAgainWithTheAdvisedOrder(CapturedOutput output) {
+        lazyShop(2147482646).run(context -> {
+            assertThat(tokensOfTwoTries(context.getBean(Shop.class))).hasSize(2).doesNotHaveDuplicates();
+            assertThat(output).doesNotContain("run inside the lock");
+        });
+    }
+
+    @Test
+    @DisplayName("is ordered just outside transactions, unless a property sets the order")
+    void isOrderedOutsideTransactionsByDefault() {
+        for (Map.Entry<String, Integer> order : Map.of(
+                        "", Ordered.LOWEST_PRECEDENCE - 1000, "reactive-lock.aspect.order=7", 7)
+                .entrySet()) {
+            LockedContexts.withoutLocks()
+                    .withPropertyValues(order.getKey())
+                    .run(context -> assertThat(List.of(context.getBean("lockedAdvisor", DefaultPointcutAdvisor.class)
+                                    .getOrder()))
+                            .containsExactly(order.getValue()));
+        }
+        assertThat(LockedProperties.DEFAULT_ORDER).isEqualTo(2147482647);
+    }
+}
