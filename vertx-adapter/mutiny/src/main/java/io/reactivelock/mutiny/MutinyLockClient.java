@@ -111,8 +111,10 @@ public interface MutinyLockClient {
      * the result fails with {@link LeaseLostException}. Failures of {@link #acquire} and of the work pass through. The
      * result also fails if the function throws or returns null.
      *
-     * <p>Inside a transaction of Hibernate Reactive, the call fails with {@link IllegalStateException}. It would
-     * release the lock before the commit, so the next holder would read old data.
+     * <p>Inside a Hibernate Reactive transaction, the call fails with {@link IllegalStateException}. It would
+     * release the lock before the commit, so the next holder would read old data. It does accept a
+     * {@linkplain LockRequest#reentrant() reentrant} request for a lock that an enclosing call holds, and any request
+     * in a transaction that is marked for rollback.
      *
      * <p>The work finds the lease in its Mutiny {@link MutinyLease#current context}. That context is a copy of the
      * subscriber's, so entries that the work adds are not visible outside. It also has the entries of the Reactor

@@ -5,6 +5,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.mutiny.internal.Bridge;
 import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.mutiny.internal.SessionState;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
@@ -35,22 +36,12 @@ final class ReactorLockClient implements MutinyLockClient {
 
     @Override
     public <T> Uni<T> withLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body =
-                body(request, work, Uni.createFrom().<T>nullItem());
-        return Caller.uni(caller -> caller.isInTransaction()
-                .flatMap(isInside -> isInside
-                        ? Mono.error(inTransaction(request))
-                        : client.withLock(request, lease -> caller.<T>work(() -> body.apply(lease)))));
+        return one(request, work, body -> client.withLock(request, body));
     }
 
     @Override
     public <T> Uni<T> tryWithLock(LockRequest request, Function<? super MutinyLease, Uni<? extends T>> work) {
-        Function<Lease, Uni<? extends T>> body =
-                body(request, work, Uni.createFrom().<T>nullItem());
-        return Caller.uni(caller -> caller.isInTransaction()
-                .flatMap(isInside -> isInside
-                        ? Mono.error(inTransaction(request))
-                        : client.tryWithLock(request, lease -> caller.<T>work(() -> body.apply(lease)))));
+        return one(request, work, body -> client.tryWithLock(request, body));
     }
 
     @Override
@@ -63,16 +54,46 @@ final class ReactorLockClient implements MutinyLockClient {
         return many(request, work, body -> client.tryWithLockMany(request, body));
     }
 
+    private static <T> Uni<T> one(
+            LockRequest request,
+            Function<? super MutinyLease, Uni<? extends T>> work,
+            Function<Function<Lease, Mono<T>>, Mono<T>> locked) {
+        Function<Lease, Uni<? extends T>> body =
+                body(request, work, Uni.createFrom().<T>nullItem());
+        return Caller.uni(caller -> requiresNestedLease(caller, request)
+                .flatMap(nestedOnly -> locked.apply(lease -> nestedOnly && !lease.isReentry()
+                        ? Mono.error(inTransaction(request))
+                        : caller.<T>work(() -> body.apply(lease)))));
+    }
+
     private static <T> Multi<T> many(
             LockRequest request,
             Function<? super MutinyLease, Multi<? extends T>> work,
             Function<Function<Lease, Flux<T>>, Flux<T>> locked) {
         Function<Lease, Multi<? extends T>> body =
                 body(request, work, Multi.createFrom().<T>empty());
-        return Caller.multi(caller -> caller.isInTransaction()
-                .flatMapMany(isInside -> isInside
+        return Caller.multi(caller -> requiresNestedLease(caller, request)
+                .flatMapMany(nestedOnly -> locked.apply(lease -> nestedOnly && !lease.isReentry()
                         ? Flux.error(inTransaction(request))
-                        : locked.apply(lease -> caller.<T>workMany(() -> body.apply(lease)))));
+                        : caller.<T>workMany(() -> body.apply(lease)))));
+    }
+
+    /**
+     * Emits true inside a transaction, where only a nested call is safe, because its outer lease covers the commit.
+     * Fails if the request cannot be nested. Otherwise only its lease shows that, since the lease in the context may
+     * have ended or belong to another client.
+     */
+    private static Mono<Boolean> requiresNestedLease(Caller caller, LockRequest request) {
+        return caller.sessionState().handle((state, sink) -> {
+            if (state != SessionState.TRANSACTION) {
+                sink.next(false);
+            } else if (request.isReentrant()
+                    && Lease.current(sink.contextView(), request.name()).isPresent()) {
+                sink.next(true);
+            } else {
+                sink.error(inTransaction(request));
+            }
+        });
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.internal.Caller;
 import io.smallrye.mutiny.Uni;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
@@ -64,8 +65,11 @@ public final class FencedSessions {
      *
      * <p>A stale token fails with {@link StaleTokenException} before the work. A failure of the work rolls back. So
      * does a cancel before the commit, which is how a lost lease ends the transaction and its row locks. After {@code
-     * markForRollback()}, the item follows the rollback. Inside another transaction of Hibernate Reactive, the call
-     * fails with {@link IllegalStateException}, because no token would be checked for that transaction.
+     * markForRollback()}, the item follows the rollback.
+     *
+     * <p>Inside another write that has checked this token, the work joins that write's session, and commits or rolls
+     * back with it. Inside any other Hibernate Reactive transaction, the call fails with {@link IllegalStateException},
+     * because that transaction has not checked the token.
      *
      * <p>The session ends with the work. A later call of it, or of Panache from a detached part of the work, fails with
      * a permanent {@link FencingGuardException} and logs a warning.
@@ -83,7 +87,8 @@ public final class FencedSessions {
 
     /**
      * Runs the work like {@link #write(String, FencingToken, Function)}, but at most once per operation. Use it for a
-     * write that is retried after an unknown outcome. The operation is recorded in the work's transaction.
+     * write that is retried after an unknown outcome. The operation is recorded in the work's transaction, so this
+     * call never joins another write.
      *
      * @param resource the resource to write
      * @param token the fencing token of the lease
@@ -106,15 +111,26 @@ public final class FencedSessions {
             @Nullable String operation,
             Function<? super Mutiny.Session, Uni<? extends T>> work) {
         Function<Mutiny.Session, Uni<? extends T>> body = MutinyFencingGuard.decorated(work);
-        Uni<T> write = guard.lend(
+        Uni<T> write = guard.writeOnHandle(
                 resource,
                 token,
                 operation,
                 handle -> SessionTransaction.current().chain(transaction -> transaction.run(handle, body)));
-        Uni<T> call = Caller.uni(caller -> caller.isInTransaction()
-                .flatMap(isInside -> isInside
-                        ? Mono.error(inTransaction(resource))
-                        : caller.work(() -> new SessionTransaction(unit, ownContext()).around(write))));
+        Uni<T> call = Caller.uni(caller -> caller.sessionState()
+                .flatMap(state -> Mono.deferContextual(context -> {
+                    if (!state.hasTransaction()) {
+                        Map<String, FencingToken> checked = guard.checkedTokens(resource, token, context);
+                        return caller.<T>work(() -> new SessionTransaction(unit, ownContext(), checked).around(write));
+                    }
+                    Mutiny.Session current = unit.current();
+                    return operation == null
+                                    && current != null
+                                    && current.currentTransaction() instanceof SessionTransaction outer
+                                    && outer.hasChecked(resource, token)
+                            ? caller.<T>work(() -> current.withTransaction(
+                                    joined -> Uni.createFrom().<T>deferred(() -> body.apply(current))))
+                            : Mono.<T>error(inTransaction(resource));
+                })));
         // gives a context to a subscriber without one, so that its next step does not run on the write's own
         return call.runSubscriptionOn(unit.contexts());
     }

@@ -27,6 +27,7 @@ import io.vertx.mutiny.sqlclient.SqlConnection;
 import io.vertx.mutiny.sqlclient.Tuple;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -36,6 +37,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * A fencing guard on a pool of the Mutiny SQL client for PostgreSQL, MySQL or MariaDB. It rejects writes with stale
@@ -62,12 +64,15 @@ public final class MutinyFencingGuard {
     private final io.vertx.sqlclient.Pool pool;
     private final FencingGuardOptions options;
     private final SqlGuard<io.vertx.sqlclient.SqlConnection> guard;
+    private final FencedLeases<io.vertx.sqlclient.SqlConnection> fencedLeases;
+    private final OpenSessionWarning openSession = new OpenSessionWarning();
 
     private MutinyFencingGuard(io.vertx.sqlclient.Pool pool, FencingGuardOptions options) {
         this.pool = pool;
         this.options = Objects.requireNonNull(options, "options");
         ClientPool driver = new ClientPool(pool, ClientInternals.isMySql(pool));
-        this.guard = new SqlGuard<>(pool, new CallRunner<>(driver, options), LeaseLookup.IN_CONTEXT, chainsOf(pool));
+        this.fencedLeases = chainsOf(pool);
+        this.guard = new SqlGuard<>(pool, new CallRunner<>(driver, options), LeaseLookup.IN_CONTEXT, fencedLeases);
     }
 
     private static synchronized FencedLeases<io.vertx.sqlclient.SqlConnection> chainsOf(io.vertx.sqlclient.Pool pool) {
@@ -185,7 +190,7 @@ public final class MutinyFencingGuard {
      * @return a null item when the advance is committed
      */
     public Uni<Void> advance(String resource, FencingToken token) {
-        return onCaller(guard.advance(resource, token));
+        return borrowing(guard.advance(resource, token));
     }
 
     /**
@@ -251,7 +256,7 @@ public final class MutinyFencingGuard {
         return withLock(
                 locks,
                 request,
-                lease -> this.<T>lend(
+                lease -> this.<T>writeOnHandle(
                         lease.name(),
                         lease.token(),
                         null,
@@ -284,13 +289,13 @@ public final class MutinyFencingGuard {
      *
      * @param resource the resource to write
      * @param token the fencing token of the lease
-     * @param work the statements to run. Its connection refuses {@code begin()} and ignores {@code close()}
+     * @param work the statements to run. Its connection rejects {@code begin()} and ignores {@code close()}
      * @param <T> type of the item
      * @return the work's item, which may be null, after the commit
      */
     public <T> Uni<T> write(
             String resource, FencingToken token, Function<? super SqlConnection, Uni<? extends T>> work) {
-        return lend(resource, token, null, wrapped(work));
+        return writeOnHandle(resource, token, null, wrapped(work));
     }
 
     /**
@@ -309,7 +314,7 @@ public final class MutinyFencingGuard {
             FencingToken token,
             String operation,
             Function<? super SqlConnection, Uni<? extends T>> work) {
-        return lend(resource, token, Objects.requireNonNull(operation, "operation"), wrapped(work));
+        return writeOnHandle(resource, token, Objects.requireNonNull(operation, "operation"), wrapped(work));
     }
 
     /**
@@ -340,7 +345,7 @@ public final class MutinyFencingGuard {
      */
     public Uni<Long> update(String resource, FencingToken token, String sql, Tuple parameters) {
         Objects.requireNonNull(parameters, "parameters");
-        return onCaller(Tuples.bind(guard.update(resource, token, sql), sql, parameters.getDelegate()));
+        return borrowing(Tuples.bind(guard.update(resource, token, sql), sql, parameters.getDelegate()));
     }
 
     /**
@@ -362,6 +367,9 @@ public final class MutinyFencingGuard {
      * and wait for it before you send the next statement. Roll back if it fails or if you cancel it. On MySQL and
      * MariaDB, an enforced table needs an additional statement; see {@code docs/fencing-mysql.md}.
      *
+     * <p>Prefer {@code write}. Cancellation does not reach the work of {@code Pool.withTransaction}, so that work
+     * continues after a lost lease or a disconnect, and delays the next holder.
+     *
      * @param connection a connection with an open transaction
      * @param resource the resource to write
      * @param token the fencing token of the lease
@@ -378,14 +386,22 @@ public final class MutinyFencingGuard {
         return pool;
     }
 
+    /** Returns the tokens, by resource, that a write in this context checks before its work. */
+    Map<String, FencingToken> checkedTokens(String resource, FencingToken token, ContextView context) {
+        FencedLeases.Chain<?> others = fencedLeases.in(context);
+        Map<String, FencingToken> tokens = new HashMap<>(others == null ? Map.of() : others.tokens());
+        tokens.put(resource, token);
+        return tokens;
+    }
+
     /** Runs work on the handle of a guarded transaction. */
-    <T> Uni<T> lend(
+    <T> Uni<T> writeOnHandle(
             String resource,
             FencingToken token,
             @Nullable String operation,
             Function<io.vertx.sqlclient.SqlConnection, Uni<? extends T>> work) {
         Mono<T> write = guard.write(resource, token, operation, handle -> Caller.<T>ofCall(() -> work.apply(handle)));
-        return onCaller(write);
+        return borrowing(write);
     }
 
     /** Decorates the function as Mutiny's own operators do, so that context propagation applies to it. */
@@ -399,9 +415,9 @@ public final class MutinyFencingGuard {
         return MutinyFencingGuard.<SqlConnection, R>decorated(work).compose(SqlConnection::newInstance);
     }
 
-    /** A re-entry skips the advance, which could wait for its holder's own transaction. (A17) */
+    /** A nested call skips the advance, which could wait for its holder's own transaction. (A17) */
     private Uni<Void> advanceOnce(MutinyLease held, GrantRetry retry) {
-        return onCaller(Mono.deferContextual(context -> {
+        return borrowing(Mono.deferContextual(context -> {
             Optional<Lease> lease = Lease.current(context, held.name());
             return lease.filter(own -> own.isReentry() && own.hasAdvanced(pool)).isPresent()
                     ? Mono.empty()
@@ -409,6 +425,14 @@ public final class MutinyFencingGuard {
                             .doOnSuccess(done -> lease.ifPresent(own -> own.noteAdvanced(pool)))
                             .onErrorMap(error -> SqlGuard.advanceFailed(retry, held.token(), error));
         }));
+    }
+
+    /** Runs a call that borrows a connection from the pool while a lock is held. */
+    private <T> Uni<T> borrowing(Mono<T> call) {
+        return Caller.uni(caller -> {
+            openSession.check(caller);
+            return call.contextWrite(caller::register);
+        });
     }
 
     private static <T> Uni<T> onCaller(Mono<T> call) {

@@ -26,12 +26,13 @@ import org.hibernate.reactive.mutiny.Mutiny;
 import org.hibernate.reactive.pool.ReactiveConnection;
 import org.hibernate.reactive.pool.ReactiveConnectionPool;
 import org.hibernate.reactive.session.ReactiveSession;
+import org.jspecify.annotations.Nullable;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
  * Opens sessions on a given connection. Hibernate Reactive has no API for that, so this class uses its internals. Their
- * packages depend on the version. The constructor finds them all, so that an unknown version fails at the start.
+ * packages depend on the version. The constructor finds them all, so that an unknown version fails at startup.
  */
 final class PersistenceUnit {
     private static final Logger LOG = Loggers.getLogger(FencedSessions.class);
@@ -150,13 +151,13 @@ final class PersistenceUnit {
 
     /** Goes through Hibernate's adapter for Vert.x pools, which alone can create its kind of connection. */
     Uni<ReactiveSession> open(SqlConnection connection) {
-        ReactiveConnectionPool adapter = (ReactiveConnectionPool) create(
-                newPool, lending(connection), services.getSqlStatementLogger(), services.getSqlExceptionHelper());
-        return Uni.createFrom().completionStage(adapter.getConnection()).map(lent ->
-                (ReactiveSession) create(newSession, core, options.get(), lent));
+        ReactiveConnectionPool adapter = (ReactiveConnectionPool)
+                create(newPool, poolOf(connection), services.getSqlStatementLogger(), services.getSqlExceptionHelper());
+        return Uni.createFrom().completionStage(adapter.getConnection()).map(adapted ->
+                (ReactiveSession) create(newSession, core, options.get(), adapted));
     }
 
-    private Pool lending(SqlConnection connection) {
+    private Pool poolOf(SqlConnection connection) {
         Class<?>[] type = {Pool.class};
         return (Pool) Proxy.newProxyInstance(Pool.class.getClassLoader(), type, (proxy, method, arguments) -> {
             try {
@@ -171,6 +172,10 @@ final class PersistenceUnit {
 
     Mutiny.Session forMutiny(ReactiveSession session) {
         return (Mutiny.Session) create(newMutinySession, session, factory);
+    }
+
+    Mutiny.@Nullable Session current() {
+        return factory.getContext().get(currentSession);
     }
 
     /** Makes a session the one that Panache and the factory find on the current Vert.x context. */

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.mutiny;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.mutiny.internal.Contexts;
@@ -7,6 +8,7 @@ import io.reactivelock.pgguard.internal.ClientHandle;
 import io.smallrye.mutiny.Uni;
 import io.vertx.sqlclient.SqlConnection;
 import jakarta.persistence.RollbackException;
+import java.util.Map;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
 import org.hibernate.reactive.session.ReactiveSession;
@@ -23,14 +25,16 @@ final class SessionTransaction implements Mutiny.Transaction {
 
     private final PersistenceUnit unit;
     private final Caller context;
+    private final Map<String, FencingToken> checkedTokens;
     private @Nullable ReactiveSession session;
     private volatile boolean hasWorkEnded;
     private volatile boolean isMarkedForRollback;
     private @Nullable Object rolledBackItem;
 
-    SessionTransaction(PersistenceUnit unit, Caller context) {
+    SessionTransaction(PersistenceUnit unit, Caller context, Map<String, FencingToken> checkedTokens) {
         this.unit = unit;
         this.context = context;
+        this.checkedTokens = checkedTokens;
     }
 
     /** Emits the transaction of the work that the guard is calling. */
@@ -60,10 +64,10 @@ final class SessionTransaction implements Mutiny.Transaction {
         RequestBarrier gate = ClientHandle.gateOf(handle);
         return unit.open(OpenTransaction.around(handle, gate)).chain(opened -> {
             session = opened;
-            Mutiny.Session lent = SessionHandle.of(unit.forMutiny(opened), opened, gate, this);
-            unit.makeCurrent(lent);
+            Mutiny.Session guarded = SessionHandle.of(unit.forMutiny(opened), opened, gate, this);
+            unit.makeCurrent(guarded);
             return Uni.createFrom()
-                    .<T>deferred(() -> work.apply(lent))
+                    .<T>deferred(() -> work.apply(guarded))
                     .emitOn(context::now)
                     .call(item -> beforeCommit(opened, item));
         });
@@ -102,7 +106,11 @@ final class SessionTransaction implements Mutiny.Transaction {
                 .recoverWithNull();
     }
 
-    /** Tells whether the final flush has begun, which would miss a further change. */
+    boolean hasChecked(String resource, FencingToken token) {
+        return token.equals(checkedTokens.get(resource));
+    }
+
+    /** Tells whether the final flush has begun, which would miss a later change. */
     boolean hasWorkEnded() {
         return hasWorkEnded;
     }

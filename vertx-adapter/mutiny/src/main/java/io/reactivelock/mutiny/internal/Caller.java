@@ -37,8 +37,9 @@ public final class Caller {
     public static void checkLibraries() {
         if (!HAS_VERTX) {
             if (Libraries.isOnlyInApplication(VERTX)) {
-                HiddenPart.logOnce("The class loader of reactive-lock-mutiny cannot see Vert.x, so a call leaves its"
-                        + " context, and a lock inside a transaction is not refused. Load both with one class loader.");
+                HiddenPart.logOnce(
+                        "The class loader of reactive-lock-mutiny cannot see Vert.x, so a call leaves its"
+                                + " context, and a lock inside a transaction is not rejected. Load both with one class loader.");
             }
             return;
         }
@@ -73,14 +74,14 @@ public final class Caller {
     public static <T> Uni<T> uni(Function<Caller, Mono<T>> call, Consumer<T> onDropped) {
         return Bridge.uni(Mono.defer(() -> {
             Caller caller = current();
-            return caller.confine(call.apply(caller), onDropped);
+            return caller.onEventLoop(call.apply(caller), onDropped);
         }));
     }
 
     public static <T> Multi<T> multi(Function<Caller, Flux<T>> call) {
         return Bridge.multi(Flux.defer(() -> {
             Caller caller = current();
-            return caller.confine(call.apply(caller));
+            return caller.onEventLoop(call.apply(caller));
         }));
     }
 
@@ -88,13 +89,13 @@ public final class Caller {
     public <T> Mono<T> work(Supplier<Uni<? extends T>> work) {
         return loop == null
                 ? Bridge.mono(work.get())
-                : confine(Bridge.mono(Uni.createFrom().deferred(work)), v -> {});
+                : onEventLoop(Bridge.mono(Uni.createFrom().deferred(work)), v -> {});
     }
 
     public <T> Flux<T> workMany(Supplier<Multi<? extends T>> work) {
         return loop == null
                 ? Bridge.flux(work.get())
-                : confine(Bridge.flux(Multi.createFrom().deferred(work)));
+                : onEventLoop(Bridge.flux(Multi.createFrom().deferred(work)));
     }
 
     /** Stores this caller in the Context of a call that was built earlier, for {@link #ofCall}. */
@@ -108,19 +109,19 @@ public final class Caller {
     }
 
     /**
-     * Emits whether the subscriber's Vert.x context has a transaction of Hibernate Reactive. That also concerns a
-     * worker thread, and a subscriber that awaits.
+     * Emits the state of the Hibernate Reactive sessions on the current Vert.x context, also on a worker thread or under
+     * {@code await()}.
      */
-    public Mono<Boolean> isInTransaction() {
-        return HAS_VERTX ? HibernateSessions.haveTransaction() : Mono.just(false);
+    public Mono<SessionState> sessionState() {
+        return HAS_VERTX ? HibernateSessions.state() : Mono.just(SessionState.NONE);
     }
 
-    private <T> Mono<T> confine(Mono<T> source, Consumer<T> onDropped) {
-        return loop == null ? source : Mono.fromDirect(new Confined<>(source, loop, onDropped));
+    private <T> Mono<T> onEventLoop(Mono<T> source, Consumer<T> onDropped) {
+        return loop == null ? source : Mono.fromDirect(new EventLoopPublisher<>(source, loop, onDropped));
     }
 
-    private <T> Flux<T> confine(Flux<T> source) {
-        return loop == null ? source : new Confined<>(source, loop, dropped -> {});
+    private <T> Flux<T> onEventLoop(Flux<T> source) {
+        return loop == null ? source : new EventLoopPublisher<>(source, loop, dropped -> {});
     }
 
     private static Caller current() {
@@ -130,7 +131,7 @@ public final class Caller {
 
     /**
      * Tells whether the subscriber is about to block this thread, so that no signal could return to it. Only the stack
-     * shows that. Quarkus refuses to block an event loop, and so skips the search.
+     * shows that. Quarkus forbids blocking an event loop, so the search is skipped there.
      */
     private static boolean isAwaited() {
         return Infrastructure.canCallerThreadBeBlocked()

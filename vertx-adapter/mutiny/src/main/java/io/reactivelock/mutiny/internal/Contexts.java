@@ -6,7 +6,7 @@ import java.util.Map;
 import reactor.util.context.ContextView;
 
 /**
- * Converters between the contexts of Reactor and Mutiny. They copy the entries, because a Mutiny context is mutable and
+ * Converters between Reactor and Mutiny contexts. They copy the entries, because a Mutiny context is mutable and
  * the work's changes must not reach the surrounding code.
  *
  * <p>Before Mutiny 3.2, keys must be strings. On these versions, all entries with other keys are packed into one entry.

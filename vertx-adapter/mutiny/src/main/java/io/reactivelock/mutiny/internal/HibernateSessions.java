@@ -4,18 +4,21 @@ import io.reactivelock.shared.internal.HiddenPart;
 import io.vertx.core.Context;
 import io.vertx.core.Vertx;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
-/** Finds the transactions of Hibernate Reactive on a Vert.x context, so that this module does not need that library. */
+/** Inspects the Hibernate Reactive sessions on a Vert.x context by reflection, because that library is optional. */
 final class HibernateSessions {
     private static final boolean HAS_HIBERNATE =
             Libraries.find("org.hibernate.reactive.mutiny.Mutiny").isPresent();
@@ -30,14 +33,14 @@ final class HibernateSessions {
     private static final List<String> TRANSACTIONAL =
             List.of("hibernate.reactive.methodTransactional", "reactive.transaction.active");
 
-    /** The test for an open transaction, for each class of a session. */
-    private static final ClassValue<Optional<Predicate<Object>>> HAS_TRANSACTION = new ClassValue<>() {
+    /** The function that reads the state of a session, or empty for a class that is not a session. */
+    private static final ClassValue<Optional<Function<Object, SessionState>>> STATE_READERS = new ClassValue<>() {
         @Override
-        protected Optional<Predicate<Object>> computeValue(Class<?> type) {
+        protected Optional<Function<Object, SessionState>> computeValue(Class<?> type) {
             return supertypes(type)
                     .filter(role -> SESSIONS.contains(role.getName()))
                     .findAny()
-                    .map(role -> ofConnection(type).orElseGet(() -> ofSession(role)));
+                    .map(role -> stateReader(type, role));
         }
     };
 
@@ -51,17 +54,17 @@ final class HibernateSessions {
         }
     }
 
-    /** Emits whether the context of this thread has a transaction. A session answers only on its event loop. */
-    static Mono<Boolean> haveTransaction() {
+    /** Emits the state of this thread's context. A session may be used only on its event loop. */
+    static Mono<SessionState> state() {
         Context context = Vertx.currentContext();
         if (context == null || !VertxContexts.areSupported()) {
-            return Mono.just(false);
+            return Mono.just(SessionState.NONE);
         }
         if (HAS_HIBERNATE && !IS_PROBED.get() && !IS_PROBED.getAndSet(true)) {
             Context scratch = VertxContexts.copy(context);
             VertxContexts.emit(scratch, () -> probe(scratch));
         }
-        List<BooleanSupplier> sessions = new ArrayList<>();
+        List<Supplier<SessionState>> sessions = new ArrayList<>();
         for (Map<?, ?> data : VertxContexts.data(context)) {
             for (Map.Entry<?, ?> entry : data.entrySet()) {
                 Object value = entry.getValue();
@@ -69,18 +72,21 @@ final class HibernateSessions {
                         && isOn
                         && entry.getKey() instanceof String key
                         && TRANSACTIONAL.contains(key)) {
-                    return Mono.just(true);
+                    return Mono.just(SessionState.TRANSACTION);
                 }
                 if (value != null) {
-                    HAS_TRANSACTION.get(value.getClass()).ifPresent(isOpen -> sessions.add(() -> isOpen.test(value)));
+                    STATE_READERS.get(value.getClass()).ifPresent(reader -> sessions.add(() -> reader.apply(value)));
                 }
             }
         }
         if (sessions.isEmpty()) {
-            return Mono.just(false);
+            return Mono.just(SessionState.NONE);
         }
-        Mono<Boolean> answer = Mono.fromSupplier(() -> sessions.stream().anyMatch(BooleanSupplier::getAsBoolean));
-        return Mono.fromDirect(new Confined<>(answer, new EventLoop(context), dropped -> {}));
+        Mono<SessionState> state = Mono.fromSupplier(() -> sessions.stream()
+                .map(Supplier::get)
+                .max(Comparator.naturalOrder())
+                .orElseThrow());
+        return Mono.fromDirect(new EventLoopPublisher<>(state, new EventLoop(context), dropped -> {}));
     }
 
     /** Lets Hibernate store a value as it stores a session, because its versions have different places for them. */
@@ -98,7 +104,7 @@ final class HibernateSessions {
         }
         if (VertxContexts.data(scratch).stream().noneMatch(data -> data.containsValue(marker))) {
             HiddenPart.logOnce("This version of Hibernate Reactive hides its sessions, so a lock inside a transaction"
-                    + " may not be refused. Take each lock before its transaction, or use version 3.2 to 5.1."
+                    + " may not be rejected. Take each lock before its transaction, or use version 3.2 to 5.1."
                     + outcome);
         }
     }
@@ -118,12 +124,31 @@ final class HibernateSessions {
                                 session -> (Boolean) Libraries.call(isOpen, Libraries.call(connection, session))));
     }
 
-    /** Asks a session that hides its connection, such as a delegator. */
-    private static Predicate<Object> ofSession(Class<?> role) {
-        Method current = method(role, "currentTransaction")
+    private static Function<Object, SessionState> stateReader(Class<?> type, Class<?> role) {
+        Method isOpen = required(role, "isOpen");
+        Method current = required(role, "currentTransaction");
+        Method isRollbackOnly = required(current.getReturnType(), "isMarkedForRollback");
+        // A delegating session hides its connection.
+        Predicate<Object> hasTransaction =
+                ofConnection(type).orElse(session -> Libraries.call(current, session) != null);
+        return session -> {
+            if (!hasTransaction.test(session)) {
+                // The proxy that FencedSessions hands out stays "open" after its write has returned the connection.
+                return !Proxy.isProxyClass(type) && (Boolean) Libraries.call(isOpen, session)
+                        ? SessionState.OPEN
+                        : SessionState.NONE;
+            }
+            Object transaction = Libraries.call(current, session);
+            return transaction != null && (Boolean) Libraries.call(isRollbackOnly, transaction)
+                    ? SessionState.ROLLBACK_ONLY
+                    : SessionState.TRANSACTION;
+        };
+    }
+
+    private static Method required(Class<?> type, String name) {
+        return method(type, name)
                 .orElseThrow(() -> new IllegalStateException("cannot tell whether this version of Hibernate Reactive"
                         + " has an open transaction; use version 3.2 to 5.1"));
-        return session -> Libraries.call(current, session) != null;
     }
 
     private static Optional<Method> method(Class<?> type, String name) {

@@ -50,7 +50,7 @@ final class VertxContexts {
     private static Version version() {
         if (VERSION == null) {
             throw new IllegalStateException("this version of Vert.x hides the data of a context, and with it the"
-                    + " transactions of Hibernate Reactive; use Vert.x 4.5 or 5");
+                    + " Hibernate Reactive transactions; use Vert.x 4.5 or 5");
         }
         return VERSION;
     }

@@ -10,15 +10,15 @@ import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
 
 /**
- * A source that is subscribed, asked and cancelled on an event loop, and signals there. Reactor's {@code subscribeOn}
- * cancels on any thread, and its {@code publishOn} requests ahead.
+ * Moves the subscription, requests, cancellation and signals of a publisher to an event loop. Reactor's
+ * {@code subscribeOn} cancels on any thread, and its {@code publishOn} requests ahead.
  */
-final class Confined<T> extends Flux<T> {
+final class EventLoopPublisher<T> extends Flux<T> {
     private final Publisher<T> source;
     private final EventLoop loop;
     private final Consumer<T> onDropped;
 
-    Confined(Publisher<T> source, EventLoop loop, Consumer<T> onDropped) {
+    EventLoopPublisher(Publisher<T> source, EventLoop loop, Consumer<T> onDropped) {
         this.source = source;
         this.loop = loop;
         this.onDropped = onDropped;
