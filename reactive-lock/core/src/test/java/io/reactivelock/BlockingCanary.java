@@ -1,6 +1,7 @@
 package io.reactivelock;
 
-import java.time.Duration;
+import static io.reactivelock.Waiting.PATIENCE;
+
 import java.util.concurrent.locks.ReentrantLock;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -29,7 +30,7 @@ public interface BlockingCanary {
                         })
                         .subscribeOn(Schedulers.parallel()))
                 .expectError(BlockingOperationError.class)
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
     }
 
     @Test
@@ -56,6 +57,6 @@ public interface BlockingCanary {
                 })
                 .expectNext(true)
                 .expectComplete()
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
     }
 }

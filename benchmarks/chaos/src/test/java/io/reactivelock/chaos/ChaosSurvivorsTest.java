@@ -1,5 +1,7 @@
 package io.reactivelock.chaos;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -7,19 +9,16 @@ import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import reactor.core.publisher.Mono;
 
 @DisplayName("A run that is killed")
 @Tag("nightly")
 class ChaosSurvivorsTest {
     private static final int PROCESSES = 2;
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     @Test
     @DisplayName("leaves no worker, stopped or not, and no server behind")
@@ -53,11 +52,13 @@ class ChaosSurvivorsTest {
     }
 
     private static List<ProcessHandle> workersOf(Process run) {
-        return Objects.requireNonNull(Mono.fromSupplier(() ->
-                        run.descendants().filter(ChaosSurvivorsTest::isWorker).toList())
-                .filter(workers -> workers.size() == PROCESSES)
-                .repeatWhenEmpty(empty -> empty.delayElements(Duration.ofMillis(100)))
-                .block(PATIENCE));
+        return polling()
+                .pollInterval(Duration.ofMillis(100))
+                .until(
+                        () -> run.descendants()
+                                .filter(ChaosSurvivorsTest::isWorker)
+                                .toList(),
+                        workers -> workers.size() == PROCESSES);
     }
 
     private static boolean isWorker(ProcessHandle process) {

@@ -1,5 +1,6 @@
 package io.reactivelock.chaos;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
@@ -9,7 +10,6 @@ import io.reactivelock.chaos.fault.ChaosTopology;
 import io.reactivelock.chaos.fault.RedisAddress;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.testservers.RedisServer;
-import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.DisplayName;
@@ -25,7 +25,7 @@ class OrphansTest {
         RedisAddress redis = new RedisAddress(ChaosTopology.STANDALONE, uri, Map.of());
         LockClient locks = LockClient.create(RedisLockBackend.create(uri));
         Lease lease =
-                Objects.requireNonNull(locks.acquire(LockRequest.of("orphan")).block(Duration.ofMinutes(2)));
+                Objects.requireNonNull(locks.acquire(LockRequest.of("orphan")).block(PATIENCE));
 
         StepVerifier.create(Orphans.held(redis))
                 .assertNext(keys -> assertThat(keys).contains("lock:{orphan}"))

@@ -1,5 +1,6 @@
 package io.reactivelock.demo;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -73,7 +74,7 @@ class DemoSurvivorsTest {
                             .repeatWhenEmpty(again -> again.delayElements(Duration.ofMillis(50))))
                     .expectNext(false)
                     .expectComplete()
-                    .verify(Duration.ofMinutes(2));
+                    .verify(PATIENCE);
         } finally {
             demo.destroyForcibly();
         }

@@ -1,5 +1,6 @@
 package io.reactivelock.demo;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
@@ -19,7 +20,6 @@ import reactor.core.publisher.Mono;
 @DisplayName("./demo --locks")
 @Tag("nightly")
 class LockStoreTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LEASE = Duration.ofSeconds(20);
 
     /** A worker gets the store's address as one string. {@link DemoShopTest} covers the locks in the stock database. */

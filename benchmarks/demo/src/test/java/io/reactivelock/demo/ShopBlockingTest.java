@@ -1,5 +1,6 @@
 package io.reactivelock.demo;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.BlockingCanary;
@@ -19,7 +20,6 @@ import reactor.core.scheduler.Schedulers;
 /** G1: no step from acquire to write blocks, with both drivers and a pool, even in the first call. */
 @Tag("nightly")
 class ShopBlockingTest implements BlockingCanary {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int STOCK = 50;
     private static final List<Integer> BUYERS = IntStream.range(0, 60).boxed().toList();
 

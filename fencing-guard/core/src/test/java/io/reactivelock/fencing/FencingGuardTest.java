@@ -1,5 +1,6 @@
 package io.reactivelock.fencing;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +8,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,8 +21,6 @@ import reactor.test.StepVerifier;
 
 /** The default methods of {@link FencingGuard}, tested on a guard with a single fence in memory. */
 class FencingGuardTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final LockRequest request = LockRequest.of("account:7");
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
     private final SingleFenceGuard guard = new SingleFenceGuard();

@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -34,17 +34,14 @@ class WritesInTurnsTest {
     private static final LockRequest ITEM =
             LockRequest.of("item").waitTime(Duration.ofSeconds(5)).reentrant();
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final LockClient locks = LockClient.create(
             InMemoryLockBackend.create(time), LockClientOptions.defaults().scheduler(time));
     private final AcceptingGuard guard = new AcceptingGuard();
     private final Sinks.Empty<Void> reply = Sinks.empty();
     private final Lease outer = now(start(locks.acquire(ITEM)));
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private <T> CompletableFuture<@Nullable T> start(Mono<T> call) {
         CompletableFuture<@Nullable T> result = call.toFuture();

@@ -1,5 +1,6 @@
 package io.reactivelock.blocking;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,7 +38,6 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 class BlockingLockClientTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest ORDER =
             LockRequest.of("order").leaseTime(Duration.ofHours(1)).waitTime(PATIENCE);
 

@@ -1,5 +1,6 @@
 package io.reactivelock.blocking;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -35,7 +36,7 @@ class BlockingReentryTest {
 
     @AfterEach
     void close() {
-        client.close().block(Duration.ofMinutes(2));
+        client.close().block(PATIENCE);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.blocking;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -17,8 +18,6 @@ import org.junit.jupiter.api.Test;
 
 /** Counts allocated bytes, which do not depend on the speed of the machine. */
 class ManyLocksTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
     private final BlockingLockClient blocking = BlockingLockClient.create(locks);
     private final List<HeldLock> held = new ArrayList<>();

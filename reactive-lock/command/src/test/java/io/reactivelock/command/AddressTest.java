@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
@@ -58,7 +59,7 @@ class AddressTest {
     void passesOnWhetherToTrustTheAgeOfARecord(String scheme, String query, boolean expected) {
         OpenStore<LockBackend> store =
                 Drivers.backend(parse(scheme + "://127.0.0.1:" + Ports.free() + "/shop" + query), null);
-        store.value().close().then(store.close()).block(Duration.ofMinutes(2));
+        store.value().close().then(store.close()).block(PATIENCE);
 
         assertThat(store.value()).hasFieldOrPropertyWithValue("backend.trustRecordAge", expected);
     }

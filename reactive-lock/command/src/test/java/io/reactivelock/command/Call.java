@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.command.process.Inbox;
@@ -63,7 +64,7 @@ final class Call {
     }
 
     int code() {
-        return code.orTimeout(Scene.PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
+        return code.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join();
     }
 
     String out() {

@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testservers.RedisServer;
@@ -31,7 +32,7 @@ final class Installation implements AutoCloseable {
     record Started(Process process, Path outFile, Path errFile) {
         int code() {
             return process.onExit()
-                    .orTimeout(Scene.PATIENCE.toSeconds(), TimeUnit.SECONDS)
+                    .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
                     .join()
                     .exitValue();
         }

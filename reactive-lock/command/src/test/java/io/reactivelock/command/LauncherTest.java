@@ -1,7 +1,8 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.command.Scene.OBEDIENT;
-import static io.reactivelock.command.Scene.PATIENCE;
 import static io.reactivelock.command.Scene.STUBBORN;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -17,7 +18,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +39,7 @@ class LauncherTest {
 
     private static Installation installation;
 
+    @AutoClose
     private final Scene scene;
 
     LauncherTest(@TempDir Path folder) {
@@ -52,11 +54,6 @@ class LauncherTest {
     @AfterAll
     static void endProcesses() {
         installation.close();
-    }
-
-    @AfterEach
-    void endLeftovers() {
-        scene.close();
     }
 
     private static void type(Started started, String text) throws IOException {
@@ -111,7 +108,7 @@ class LauncherTest {
 
         rlock.signal("KILL");
 
-        Scene.await("the end of all processes", () -> scene.survivors().isEmpty());
+        waitUntil("the end of all processes", () -> scene.survivors().isEmpty());
         assertThat(scene.isHeld()).isTrue();
     }
 
@@ -169,13 +166,13 @@ class LauncherTest {
         Started rlock = installation.rlock(scene.run("trap 'echo >>got' QUIT; " + OBEDIENT));
         scene.awaitWaiters(1);
         rlock.signal("QUIT");
-        Scene.await("a dump", () -> rlock.err().contains("Inbox.await"));
+        waitUntil("a dump", () -> rlock.err().contains("Inbox.await"));
         lease.release().block(PATIENCE);
         scene.awaitStart();
 
         rlock.signal("QUIT");
 
-        Scene.await("a second dump", () -> rlock.err().contains("SupervisedRun.watch"));
+        waitUntil("a second dump", () -> rlock.err().contains("SupervisedRun.watch"));
         scene.stop();
         assertThat(rlock.code()).isZero();
         assertThat(rlock.out()).isEmpty();

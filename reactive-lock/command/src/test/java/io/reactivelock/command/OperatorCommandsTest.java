@@ -1,5 +1,7 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,7 +43,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The commands ls, show, watch, revoke and serve, in this JVM and on a real Redis. */
@@ -50,7 +51,6 @@ class OperatorCommandsTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LONG = Duration.ofMinutes(10);
 
     private static RedisClient client;
@@ -256,9 +256,7 @@ class OperatorCommandsTest {
     }
 
     private static void await(Supplier<String> output, String text) {
-        Flux.interval(Duration.ofMillis(10))
-                .filter(tick -> output.get().contains(text))
-                .blockFirst(PATIENCE);
+        waitUntil(text, () -> output.get().contains(text));
     }
 
     /** One command line, on a thread of its own. */

@@ -1,6 +1,6 @@
 package io.reactivelock.command;
 
-import static io.reactivelock.command.Scene.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.command.Scene.PATIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,5 +1,7 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.waitUntil;
+
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.lettuce.core.cluster.SlotHash;
@@ -74,7 +76,7 @@ class RedisTlsTest extends TlsContract {
                 .start();
         try (Scene scene = new Scene(files.folder())) {
             Orphans.prevent(sentinel.toHandle());
-            Scene.await(
+            waitUntil(
                     "the sentinel", () -> scene.lines("sentinel.log").toString().contains("+monitor"));
             checksEachServer("rediss-sentinel://localhost:" + own, "#shop");
         } finally {
@@ -96,7 +98,7 @@ class RedisTlsTest extends TlsContract {
                 RedisClient admin = RedisClient.create(node.uri())) {
             RedisCommands<String, String> commands = admin.connect().sync();
             commands.clusterAddSlots(IntStream.range(0, SlotHash.SLOT_COUNT).toArray());
-            Scene.await("the Cluster", () -> commands.clusterInfo().contains("cluster_state:ok"));
+            waitUntil("the Cluster", () -> commands.clusterInfo().contains("cluster_state:ok"));
             checksEachServer("rediss-cluster://localhost:" + own, "");
         }
     }

@@ -1,6 +1,7 @@
 package io.reactivelock.command;
 
-import static io.reactivelock.command.Scene.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.command.Scene.PATIENT;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -132,7 +133,7 @@ class RlockManualTest {
         guard.createSchema().then(guard.advance(name, stuck.token())).block(PATIENCE);
         LockClient other = LockClient.create(RedisLockBackend.create(redis.uri()));
         CompletableFuture<Lease> next = other.acquire(request(name)).toFuture();
-        Scene.await(
+        waitUntil(
                 "the waiter",
                 () -> LockOperations.create(backend)
                         .inspect(name)

@@ -1,8 +1,9 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.command.Scene.OBEDIENT;
 import static io.reactivelock.command.Scene.OPERATOR;
-import static io.reactivelock.command.Scene.PATIENCE;
 import static io.reactivelock.command.Scene.STUBBORN;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -20,7 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,15 +35,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 @DisplayName("rlock run, with real programs on Redis")
 @Tag("full")
 class RunTest {
+    @AutoClose
     private final Scene scene;
 
     RunTest(@TempDir Path folder) {
         scene = new Scene(folder);
-    }
-
-    @AfterEach
-    void endLeftovers() {
-        scene.close();
     }
 
     private static TcpProxy proxy() {
@@ -82,7 +79,7 @@ class RunTest {
         ListedHold hold = hold();
 
         assertThat(scene.lines("lease")).containsExactly(scene.name + " " + hold.token() + " " + hold.holder());
-        Scene.await(
+        waitUntil(
                 "the description",
                 () -> OPERATOR.client(hold.holder()).hasElement().block(PATIENCE));
         assertThat(OPERATOR.client(hold.holder()).block(PATIENCE).toString())
@@ -179,7 +176,7 @@ class RunTest {
         scene.awaitStart();
         Call second = Call.run(scene.run("true", "--verbose"));
 
-        Scene.await("the holder", () -> second.err().contains("is held by rlock sh on "));
+        waitUntil("the holder", () -> second.err().contains("is held by rlock sh on "));
 
         scene.stop();
         assertThat(List.of(first.code(), second.code())).containsOnly(0);
@@ -211,7 +208,7 @@ class RunTest {
     void keepsTheLockUntilLeftoverProcessesExit() throws IOException {
         Call call = leaveChild("--lease", "1h");
         CompletableFuture<List<String>> survivors = scene.survivorsAtNextGrant();
-        Scene.await("the message", () -> call.err().contains("keeping the lock for its processes"));
+        waitUntil("the message", () -> call.err().contains("keeping the lock for its processes"));
 
         scene.stop();
 
@@ -360,7 +357,7 @@ class RunTest {
         try (TcpProxy proxy = proxy()) {
             proxy.refuse();
             Call call = Call.run(uri(proxy), scene.run("echo $LOCK_TOKEN >>tokens; " + OBEDIENT, "--leader"));
-            Scene.await("a failure", () -> call.err().contains("trying again"));
+            waitUntil("a failure", () -> call.err().contains("trying again"));
             proxy.heal();
             scene.awaitStart();
 

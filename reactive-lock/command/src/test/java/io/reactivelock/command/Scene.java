@@ -1,5 +1,7 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,18 +16,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
 /** One lock name on a real Redis, a folder for the traces of programs, and a rival client. */
 final class Scene implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
-
     /** The creation of a schema can outlast the default reply timeout on a busy machine. */
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults().replyTimeout(PATIENCE);
 
@@ -76,7 +74,7 @@ final class Scene implements AutoCloseable {
     }
 
     void awaitWaiters(long count) {
-        await(
+        waitUntil(
                 count + " waiters",
                 () -> OPERATOR.inspect(name)
                                 .map(lock -> lock.waiting())
@@ -90,7 +88,7 @@ final class Scene implements AutoCloseable {
         CompletableFuture<List<String>> survivors = RIVAL.withLock(
                         LockRequest.of(name).waitTime(PATIENCE), lease -> Mono.fromSupplier(this::survivors))
                 .toFuture();
-        await(
+        waitUntil(
                 "the rival's place",
                 () -> survivors.isDone()
                         || OPERATOR.inspect(name)
@@ -124,7 +122,7 @@ final class Scene implements AutoCloseable {
     }
 
     void awaitLines(String file, int count) {
-        await(count + " lines in " + file, () -> lines(file).size() >= count);
+        waitUntil(count + " lines in " + file, () -> lines(file).size() >= count);
     }
 
     void awaitStart() {
@@ -133,14 +131,6 @@ final class Scene implements AutoCloseable {
 
     void stop() throws IOException {
         Files.createFile(folder.resolve("stop"));
-    }
-
-    static void await(String what, BooleanSupplier condition) {
-        long start = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).as(what).isLessThan(PATIENCE);
-            Mono.delay(Duration.ofMillis(50)).block();
-        }
     }
 
     /** Ends the processes that a failed test has left. The folder tells them from later processes with their pids. */

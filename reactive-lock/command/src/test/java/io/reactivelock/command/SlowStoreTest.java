@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testservers.PostgresServer;
@@ -46,7 +47,7 @@ class SlowStoreTest {
             proxy.whenAccepted(3)
                     .and(toRedis.whenAccepted(1))
                     .then(Mono.delay(Duration.ofSeconds(11)))
-                    .block(Scene.PATIENCE);
+                    .block(PATIENCE);
             proxy.releaseRequests();
             toRedis.releaseRequests();
 

@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatNoException;
@@ -14,7 +15,6 @@ import io.reactivelock.zookeeper.ZooKeeperLockBackend;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -48,7 +48,7 @@ class StoreFactoriesTest {
 
             assertThatNoException()
                     .as(address)
-                    .isThrownBy(() -> create(store, address).close().block(Duration.ofMinutes(2)));
+                    .isThrownBy(() -> create(store, address).close().block(PATIENCE));
         }
     }
 

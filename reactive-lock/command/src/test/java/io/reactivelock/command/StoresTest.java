@@ -1,7 +1,8 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.command.Scene.OBEDIENT;
-import static io.reactivelock.command.Scene.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -34,8 +35,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -53,6 +54,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class StoresTest {
     private static Installation installation;
 
+    @AutoClose
     private final Scene scene;
 
     StoresTest(@TempDir Path folder) {
@@ -69,11 +71,6 @@ class StoresTest {
         installation.close();
     }
 
-    @AfterEach
-    void endLeftovers() {
-        scene.close();
-    }
-
     private static Started rlock(Map<String, String> variables, List<String> words) throws IOException {
         return installation.start(
                 variables,
@@ -83,7 +80,7 @@ class StoresTest {
 
     private void excludesOn(String store, String fence) throws IOException {
         Started first = rlock(Map.of("RLOCK_STORE", store, "RLOCK_FENCE", fence), scene.run(OBEDIENT));
-        Scene.await(
+        waitUntil(
                 "the start",
                 () -> !scene.lines("started").isEmpty() || !first.process().isAlive());
         assertThat(first.err()).isEmpty();

@@ -1,6 +1,7 @@
 package io.reactivelock.command;
 
-import static io.reactivelock.command.Scene.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.command.store.Address;
@@ -137,7 +138,7 @@ abstract class TlsContract {
 
     /** Repeats the attempt, because a busy machine can miss a driver's timeout. */
     void connects(String url) {
-        Scene.await("a connection", () -> {
+        waitUntil("a connection", () -> {
             Optional<String> failure = attempt(url);
             failure.ifPresent(text -> assertThat(text).containsPattern("(?i)no reply|no answer|time|deadline"));
             return failure.isEmpty();
@@ -145,7 +146,7 @@ abstract class TlsContract {
     }
 
     void refuses(String url, String cause) {
-        Scene.await(cause, () -> {
+        waitUntil(cause, () -> {
             Optional<String> failure = attempt(url + impatience());
             assertThat(failure).as(url).isPresent();
             return !namesCauses() || failure.get().matches("(?s).*(" + cause + ").*");

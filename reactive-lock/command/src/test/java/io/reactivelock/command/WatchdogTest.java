@@ -1,5 +1,7 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
@@ -64,7 +66,7 @@ class WatchdogTest {
 
         send(shell, "resume");
 
-        assertThat(program.onExit()).succeedsWithin(Scene.PATIENCE);
+        assertThat(program.onExit()).succeedsWithin(PATIENCE);
         assertThat(program.exitValue()).isEqualTo(137);
     }
 
@@ -75,14 +77,14 @@ class WatchdogTest {
         Path block = Files.createFile(scene.folder.resolve("block"));
         try {
             shell.getOutputStream().close();
-            Scene.await(
+            waitUntil(
                     "the stop",
                     () -> String.join("", scene.lines("/proc/" + program.pid() + "/stat"))
                             .contains(") T "));
         } finally {
             Files.delete(block);
         }
-        assertThat(program.onExit()).succeedsWithin(Scene.PATIENCE);
+        assertThat(program.onExit()).succeedsWithin(PATIENCE);
     }
 
     @Test

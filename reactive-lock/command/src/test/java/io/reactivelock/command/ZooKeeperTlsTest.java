@@ -1,5 +1,7 @@
 package io.reactivelock.command;
 
+import static io.reactivelock.Waiting.waitUntil;
+
 import io.reactivelock.testservers.ZooKeeperMember;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
@@ -22,7 +24,7 @@ class ZooKeeperTlsTest extends TlsContract {
                 "ssl.trustStore.type=PEM");
         server = ZooKeeperMember.start(1, member -> Map.of("JAVA_TOOL_OPTIONS", options))
                 .get(0);
-        Scene.await("the server", () -> server.ask("srvr").contains("Mode:"));
+        waitUntil("the server", () -> server.ask("srvr").contains("Mode:"));
         return server;
     }
 

@@ -22,7 +22,7 @@ import io.reactivelock.spi.RenewalResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -36,14 +36,11 @@ class BackendPowersTest {
             .renewalInterval(ofSeconds(20))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend backend = new ScriptedBackend();
     private final List<Object> signals = new ArrayList<>();
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private LockClient client() {
         return LockClient.create(backend, LockClientOptions.defaults().scheduler(time));

@@ -21,7 +21,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -37,16 +37,13 @@ class ForeignCodeTest {
             .renewalInterval(ofSeconds(3))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final Failing backend = new Failing();
     private final List<Object> signals = new ArrayList<>();
     private final LockClient client =
             LockClient.create(backend, LockClientOptions.defaults().scheduler(time));
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     /** Errors that Reactor's operators rethrow as fatal, and an exception that they catch. */
     enum Thrown {

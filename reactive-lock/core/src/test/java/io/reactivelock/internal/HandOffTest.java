@@ -12,7 +12,7 @@ import io.reactivelock.LockRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,17 +32,14 @@ class HandOffTest {
     /** The server's clock when the client's clock reads zero. */
     private static final Duration SERVER = ofSeconds(1_000_000);
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final PausableTime paused = new PausableTime(time);
     private final ScriptedBackend.Queue backend = new ScriptedBackend.Queue();
     private final LockClient client =
             LockClient.create(backend, LockClientOptions.defaults().scheduler(paused));
     private final List<Lease> leases = new ArrayList<>();
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private Disposable queued(LockRequest request) {
         Disposable acquire = client.acquire(request).subscribe(leases::add);

@@ -13,7 +13,7 @@ import io.reactivelock.spi.LeaseTimes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -27,17 +27,14 @@ class HoldAtLeastTest {
             .driftMargin(ofMillis(100))
             .holdAtLeast(ofSeconds(20));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend backend = new ScriptedBackend();
     private final LockClientOptions options =
             LockClientOptions.defaults().scheduler(time).localHandOff(10, ofSeconds(60));
     private final LockClient client = LockClient.create(backend, options);
     private final List<Object> released = new ArrayList<>();
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private Lease acquired(int attempt) {
         List<Lease> leases = new ArrayList<>();

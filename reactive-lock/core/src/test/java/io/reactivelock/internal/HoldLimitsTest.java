@@ -20,7 +20,7 @@ import io.reactivelock.spi.RenewalResult;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -33,16 +33,13 @@ class HoldLimitsTest {
             .renewalInterval(ofSeconds(8))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend backend = new ScriptedBackend();
     private final LockClient client =
             LockClient.create(backend, LockClientOptions.defaults().scheduler(time));
     private final List<Object> results = new ArrayList<>();
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private Lease acquired(LockRequest request) {
         List<Lease> leases = new ArrayList<>();

@@ -1,5 +1,6 @@
 package io.reactivelock.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,7 +25,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +46,9 @@ class LeaseOwnershipTest {
             .renewalInterval(ofSeconds(3))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend backend = new ScriptedBackend();
     private final List<String> dropped = new ArrayList<>();
     private final LockClientOptions options = LockClientOptions.defaults()
@@ -63,11 +66,6 @@ class LeaseOwnershipTest {
     private final Queue<Runnable> queued = new ArrayDeque<>();
 
     private final Executor later = queued::add;
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private static void runAll(Queue<Runnable> tasks) {
         for (Runnable task = tasks.poll(); task != null; task = tasks.poll()) {
@@ -112,7 +110,7 @@ class LeaseOwnershipTest {
                 .repeatWhen(again -> again.takeWhile(nothing -> backend.attempts.isEmpty()))
                 .subscribe(nothing -> {}, e -> {}, () -> backend.granted(0, 7));
 
-        assertThat(leases.blockFirst(Duration.ofMinutes(2))).isNotNull().matches(Lease::isValid);
+        assertThat(leases.blockFirst(PATIENCE)).isNotNull().matches(Lease::isValid);
     }
 
     @Test

@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import reactor.core.Disposable;
@@ -30,18 +30,15 @@ class LeaseTransitionTest {
     private static final LockRequest REQUEST =
             LockRequest.of("a").leaseTime(ofSeconds(10)).driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final InterruptedTime clock = new InterruptedTime(time);
     private final ScriptedBackend backend = new ScriptedBackend();
     private final List<Object> signals = new ArrayList<>();
     private final LockClient client =
             LockClient.create(backend, LockClientOptions.defaults().scheduler(clock));
     private final Lease lease = acquired();
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private Lease acquired() {
         List<Lease> leases = new ArrayList<>();

@@ -18,7 +18,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
@@ -34,15 +34,12 @@ class LocalHandOffTest {
             .renewalInterval(ofSeconds(3))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend.Queue backend = new ScriptedBackend.Queue();
     private final List<Lease> leases = new ArrayList<>();
     private LockClient client = client(100, ofMillis(50));
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private LockClient client(int leases, Duration within) {
         return LockClient.create(

@@ -1,5 +1,6 @@
 package io.reactivelock.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.management.ThreadMXBean;
@@ -34,7 +35,7 @@ class LossSignalTest {
                 .expectNext(LOSS)
                 .expectComplete()
                 .verifyLater();
-        late.verify(Duration.ofMinutes(2));
+        late.verify(PATIENCE);
         assertThat(received).containsExactly(LOSS, "complete");
         StepVerifier.create(signal).expectNext(LOSS).verifyComplete();
     }

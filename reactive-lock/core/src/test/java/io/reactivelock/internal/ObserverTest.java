@@ -15,7 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -27,7 +27,9 @@ class ObserverTest {
             .renewalInterval(ofSeconds(3))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend backend = new ScriptedBackend();
     private final List<String> events = new ArrayList<>();
     private final List<Lease> leases = new ArrayList<>();
@@ -81,11 +83,6 @@ class ObserverTest {
             add("renewed " + round.renewed() + ", lost " + round.lost() + ", failed " + round.failed() + " of "
                     + round.leases() + " in " + round.took().toMillis());
         }
-    }
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
     }
 
     private Disposable acquire() {

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
@@ -28,7 +28,9 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class QueueHeartbeatTest {
     private static final Duration INTERVAL = ofMillis(500);
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final Server server = new Server();
     private final LockClient client =
             LockClient.create(server, LockClientOptions.defaults().scheduler(time));
@@ -71,11 +73,6 @@ class QueueHeartbeatTest {
             attemptsAt.clear();
             heartbeats = 0;
         }
-    }
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
     }
 
     private Disposable wait(int names) {

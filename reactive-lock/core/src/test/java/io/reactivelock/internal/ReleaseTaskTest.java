@@ -12,7 +12,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
@@ -21,7 +21,9 @@ class ReleaseTaskTest {
     private static final LockRequest IMPATIENT =
             LockRequest.of("a").leaseTime(ofSeconds(30)).waitTime(ofMillis(5));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend backend = new ScriptedBackend();
     private final List<Object> signals = new ArrayList<>();
 
@@ -33,11 +35,6 @@ class ReleaseTaskTest {
         backend.granted(0, 7);
         leases.get(0).release().subscribe(signals::add, signals::add);
         return leases.get(0);
-    }
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
     }
 
     private void fail(int release) {

@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -21,7 +21,9 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class RenewalBatcherTest {
     private static final int LEASES = 5_500;
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend backend = new ScriptedBackend();
     private final DefaultLockClient client =
             new DefaultLockClient(backend, LockClientOptions.defaults().scheduler(time));
@@ -30,11 +32,6 @@ class RenewalBatcherTest {
     @BeforeEach
     void grantAtOnce() {
         backend.onAttempt = attempt -> backend.granted(attempt, 7);
-    }
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
     }
 
     private void acquire(Duration renewalInterval) {

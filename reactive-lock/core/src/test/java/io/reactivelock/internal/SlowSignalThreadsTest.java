@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -31,7 +31,9 @@ class SlowSignalThreadsTest {
             .renewalInterval(ofSeconds(3))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final PausableTime clock = new PausableTime(time);
     private final Deque<Runnable> tasks = new ArrayDeque<>();
     private final List<Lease> leases = new ArrayList<>();
@@ -69,11 +71,6 @@ class SlowSignalThreadsTest {
         public Worker createWorker() {
             return clock.createWorker();
         }
-    }
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
     }
 
     private Lease holdWithAWaiter() {

@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -33,7 +33,9 @@ class StepOrderTest {
             .renewalInterval(ofSeconds(3))
             .driftMargin(ofMillis(100));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final LockClientOptions options = LockClientOptions.defaults().scheduler(time);
     private final List<Lease> leases = new ArrayList<>();
     private Runnable beforeRelease = () -> {};
@@ -47,11 +49,6 @@ class StepOrderTest {
     };
 
     private final LockClient client = LockClient.create(backend, options);
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private Lease acquired() {
         client.acquire(REQUEST).subscribe(leases::add);

@@ -9,22 +9,19 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 class TimerQueueTest {
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final LeaseClock clock = new LeaseClock(time, true);
     private final List<Entry> fired = new ArrayList<>();
     private final TimerQueue queue = new TimerQueue(clock, time.createWorker());
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private class Entry extends TimerEntry {
         boolean closed;

@@ -10,7 +10,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
@@ -21,16 +21,13 @@ class UnansweredRequestsTest {
     private static final LockRequest REQUEST =
             LockRequest.of("a").leaseTime(ofSeconds(10)).waitTime(ofSeconds(60));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final ScriptedBackend.Queue backend = new ScriptedBackend.Queue();
     private final LockClientOptions options = LockClientOptions.defaults().scheduler(time);
     private final DefaultLockClient client = new DefaultLockClient(backend, options);
     private final List<Object> signals = new ArrayList<>();
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private void subscribe(Mono<?> source) {
         source.subscribe(signals::add, signals::add, () -> signals.add("complete"));

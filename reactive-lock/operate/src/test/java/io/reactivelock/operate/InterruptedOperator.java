@@ -1,5 +1,7 @@
 package io.reactivelock.operate;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.fencing.FencingGuard;
@@ -45,7 +47,7 @@ final class InterruptedOperator {
                 return Optional.of(directory);
             }
         };
-        operations = LockOperations.create(interrupted).guard(new Guard(guard)).timeout(Scene.PATIENCE);
+        operations = LockOperations.create(interrupted).guard(new Guard(guard)).timeout(PATIENCE);
     }
 
     /** Emits the steps until the revocation ends or the operator crashes. */

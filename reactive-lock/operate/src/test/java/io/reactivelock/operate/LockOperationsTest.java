@@ -1,5 +1,6 @@
 package io.reactivelock.operate;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.operate.Scene.LEASE_TIME;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -206,7 +207,7 @@ class LockOperationsTest {
         StepVerifier.create(silent.revoke(scene.revocation()))
                 .then(() -> time.advanceTimeBy(Duration.ofSeconds(30)))
                 .expectErrorMatches(e -> e instanceof LockBackendException failure && failure.isOutcomeUnknown())
-                .verify(Scene.PATIENCE);
+                .verify(PATIENCE);
         assertThat(silent.canList()).isFalse();
         assertThatThrownBy(() -> silent.list("").blockLast()).hasMessageContaining("cannot list");
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.operate;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -15,7 +16,6 @@ import reactor.core.publisher.Flux;
 
 /** A lock and its holder, which neither renews nor releases. */
 record Scene(String name, FencingToken token) {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE_TIME = Duration.ofMinutes(10);
 
     static Scene held(LockBackend backend) {

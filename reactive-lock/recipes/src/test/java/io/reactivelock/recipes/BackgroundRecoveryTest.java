@@ -1,5 +1,8 @@
 package io.reactivelock.recipes;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
+
 import io.lettuce.core.AclSetuserArgs;
 import io.lettuce.core.KillArgs;
 import io.lettuce.core.RedisClient;
@@ -23,7 +26,6 @@ import java.util.Deque;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -43,15 +45,6 @@ import reactor.core.scheduler.Schedulers;
 @Tag("nightly")
 @DisplayName("G9: an election and a schedule recover after")
 class BackgroundRecoveryTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
-    private static void until(BooleanSupplier condition) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .filter(met -> met)
-                .repeatWhenEmpty(looks -> looks.delayElements(Duration.ofMillis(20)))
-                .block(PATIENCE);
-    }
-
     /**
      * Starts an election and a job, breaks their store for longer than a lease, and asserts that both run after the
      * repair.
@@ -68,7 +61,7 @@ class BackgroundRecoveryTest {
                 LockedJob.create(locks, terms.name("job"), "one")
                         .every(Duration.ofMillis(100), lease -> Mono.fromRunnable(runs::incrementAndGet))
                         .subscribe());
-        until(() -> !led.isEmpty() && runs.get() > 0);
+        waitUntil(() -> !led.isEmpty() && runs.get() > 0);
 
         fault.run();
         Objects.requireNonNull(led.peekLast()).lost().block(PATIENCE);
@@ -77,7 +70,7 @@ class BackgroundRecoveryTest {
         }
         repair.run();
         int before = runs.get();
-        until(() -> Objects.requireNonNull(led.peekLast()).isValid() && runs.get() > before);
+        waitUntil(() -> Objects.requireNonNull(led.peekLast()).isValid() && runs.get() > before);
         both.dispose();
         locks.close().block(PATIENCE);
     }

@@ -1,6 +1,7 @@
 package io.reactivelock.recipes;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -24,7 +25,6 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -310,7 +310,7 @@ class PostgresFenceTest {
                                         .onErrorResume(StaleTokenException.class, e -> Mono.empty())
                                         .then(lease.release())),
                         6)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
 
         assertThat(written.get()).isPositive();
         assertThat(database.number("SELECT amount FROM balance")).isEqualTo(written.get());
@@ -342,9 +342,5 @@ class PostgresFenceTest {
 
     private static Mono<Void> run(Connection connection, String sql) {
         return Database.run(connection, sql);
-    }
-
-    private static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 }

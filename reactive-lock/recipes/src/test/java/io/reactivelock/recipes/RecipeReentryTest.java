@@ -1,5 +1,6 @@
 package io.reactivelock.recipes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
@@ -15,7 +16,6 @@ import reactor.core.publisher.Mono;
 
 /** Several locks re-enter on request, and a job never does. (A15) */
 class RecipeReentryTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest AGAIN =
             LockRequest.of("a").waitTime(PATIENCE).reentrant();
 

@@ -1,5 +1,6 @@
 package io.reactivelock.recipes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -141,7 +142,7 @@ final class RecipeScene implements AutoCloseable {
                                             TimeUnit.MICROSECONDS);
                         }),
                         32)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.reactivelock.recipes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.BlockingCanary;
@@ -41,7 +42,6 @@ class RecipesBlockingTest implements BlockingCanary {
                                         i % 3 == 0 ? readWrite.write() : readWrite.read(), lease -> Mono.just(i))))
                 .count()
                 .delayUntil(done -> locks.close().thenReturn(1));
-        assertThat(all.subscribeOn(Schedulers.parallel()).block(Duration.ofMinutes(2)))
-                .isBetween(23L, 24L);
+        assertThat(all.subscribeOn(Schedulers.parallel()).block(PATIENCE)).isBetween(23L, 24L);
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.recipes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -186,12 +187,12 @@ class RecipesTest {
             MySqlLockBackend.create(pool)
                     .replyTimeout(Duration.ofSeconds(30))
                     .createSchema()
-                    .block(Duration.ofMinutes(2));
+                    .block(PATIENCE);
         }
 
         @AfterAll
         static void close() {
-            pool.close().block(Duration.ofMinutes(2));
+            pool.close().block(PATIENCE);
         }
 
         @Override
@@ -220,12 +221,12 @@ class RecipesTest {
             PostgresLockBackend.create(pool)
                     .replyTimeout(Duration.ofSeconds(30))
                     .createSchema()
-                    .block(Duration.ofMinutes(2));
+                    .block(PATIENCE);
         }
 
         @AfterAll
         static void close() {
-            pool.close().block(Duration.ofMinutes(2));
+            pool.close().block(PATIENCE);
         }
 
         @Override

@@ -11,9 +11,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import reactor.core.publisher.Mono;
 
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "the reaper is a POSIX shell")
 @Tag("full")
@@ -79,11 +79,8 @@ class ReaperTest {
                 .satisfies(child -> assertThat(child.onExit()).succeedsWithin(PATIENCE));
     }
 
-    private static void await(BooleanSupplier condition) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .filter(holds -> holds)
-                .repeatWhenEmpty(polls -> polls.delayElements(Duration.ofMillis(20)))
-                .block(PATIENCE);
+    private static void await(Callable<Boolean> condition) {
+        Awaitility.await().atMost(PATIENCE).dontCatchUncaughtExceptions().until(condition);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.reactivelock.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
@@ -16,7 +18,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,7 +55,7 @@ class CancelRaceTest {
 
     @AfterEach
     void dispose() {
-        client.close().block(Duration.ofMinutes(2));
+        client.close().block(PATIENCE);
     }
 
     private static LockBackend asynchronous(LockBackend server) {
@@ -82,7 +83,7 @@ class CancelRaceTest {
                                             TimeUnit.MICROSECONDS);
                         }),
                         64)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
         expectNothingLeft();
     }
 
@@ -128,7 +129,7 @@ class CancelRaceTest {
                                 .flatMap(Lease::release)
                                 .timeout(Duration.ofSeconds(20), Mono.empty()),
                         64)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
         expectNothingLeft();
     }
 
@@ -138,8 +139,8 @@ class CancelRaceTest {
         LockClient client = LockClient.create(asynchronous(server));
         Flux.range(0, RACES / 4)
                 .flatMap(i -> client.withLock(request(i), lease -> soon()).takeUntilOther(soon()), 64)
-                .blockLast(Duration.ofMinutes(2));
-        client.close().block(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
+        client.close().block(PATIENCE);
         expectNothingLeft();
     }
 
@@ -173,12 +174,13 @@ class CancelRaceTest {
 
     private void expectNothingLeft() {
         assertThat(client.lockSession.waitQueue).isNotNull();
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(20);
-        while (!left().isEmpty() && System.nanoTime() - deadline < 0) {
-            System.gc(); // lets the engine detect dropped leases
-            LockSupport.parkNanos(10_000_000);
-        }
-        assertThat(left()).isEmpty();
+        Duration beforeAWaiterTimesOut = Duration.ofSeconds(20);
+        polling().atMost(beforeAWaiterTimesOut).untilAsserted(() -> {
+            if (!left().isEmpty()) {
+                System.gc(); // lets the engine detect dropped leases
+            }
+            assertThat(left()).isEmpty();
+        });
     }
 
     private List<String> left() {

@@ -1,5 +1,6 @@
 package io.reactivelock.testkit;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.BlockingCanary;
@@ -54,7 +55,6 @@ class ClientBlockingTest implements BlockingCanary {
                     .delayUntil(done -> cancelled)
                     .delayUntil(done -> client.close().thenReturn(1));
         });
-        assertThat(life.subscribeOn(Schedulers.parallel()).block(Duration.ofMinutes(2)))
-                .isEqualTo(50);
+        assertThat(life.subscribeOn(Schedulers.parallel()).block(PATIENCE)).isEqualTo(50);
     }
 }

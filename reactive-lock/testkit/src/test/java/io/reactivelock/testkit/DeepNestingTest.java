@@ -1,5 +1,6 @@
 package io.reactivelock.testkit;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
@@ -14,7 +15,6 @@ import reactor.core.publisher.Mono;
 
 @DisplayName("G17: nested locks that are granted and released at once do not overflow the stack")
 class DeepNestingTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int LEVELS = 250;
 
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());

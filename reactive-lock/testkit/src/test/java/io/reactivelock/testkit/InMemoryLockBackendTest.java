@@ -1,5 +1,6 @@
 package io.reactivelock.testkit;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -100,7 +101,7 @@ class InMemoryLockBackendTest {
                                 .repeatWhenEmpty(Integer.MAX_VALUE, tries -> tries)
                                 .subscribeOn(Schedulers.parallel()),
                         64)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
         assertThat(counter[0]).isEqualTo(2_000);
         assertThat(tokens).hasSize(2_000).isSorted().doesNotHaveDuplicates();
     }

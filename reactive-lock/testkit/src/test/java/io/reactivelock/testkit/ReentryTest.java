@@ -21,7 +21,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -33,14 +33,11 @@ class ReentryTest {
             LockRequest.of("a").leaseTime(ofSeconds(30)).waitTime(ofSeconds(5));
     private static final LockRequest AGAIN = PLAIN.reentrant();
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final InMemoryLockBackend store = InMemoryLockBackend.create(time);
     private final LockClient locks = client();
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private LockClient client() {
         return LockClient.create(store, LockClientOptions.defaults().scheduler(time));

@@ -1,5 +1,6 @@
 package io.reactivelock.testkit;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
@@ -39,11 +40,11 @@ class SlowSubscriberTest {
         blocked.await();
 
         server.whenCalled(LockOperation.RENEW, server.calls(LockOperation.RENEW) + 6)
-                .block(Duration.ofMinutes(2));
+                .block(PATIENCE);
         assertThat(renewed.isValid()).isTrue();
 
         release.countDown();
-        client.close().block(Duration.ofMinutes(2));
+        client.close().block(PATIENCE);
     }
 
     @Test
@@ -61,11 +62,11 @@ class SlowSubscriberTest {
         blocked.await();
 
         server.whenCalled(LockOperation.RENEW, server.calls(LockOperation.RENEW) + 6)
-                .block(Duration.ofMinutes(2));
+                .block(PATIENCE);
         assertThat(renewed.isValid()).isTrue();
 
         release.countDown();
-        client.close().block(Duration.ofMinutes(2));
+        client.close().block(PATIENCE);
     }
 
     private static Lease acquired(LockClient client, LockRequest request) {

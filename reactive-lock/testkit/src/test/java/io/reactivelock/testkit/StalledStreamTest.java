@@ -9,17 +9,16 @@ import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
-import org.junit.jupiter.api.BeforeEach;
+import io.reactivelock.LogCapture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 import reactor.test.subscriber.TestSubscriber;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
 
 @ChangesJvm("replaces the loggers")
 class StalledStreamTest {
@@ -27,17 +26,14 @@ class StalledStreamTest {
             LockRequest.of("export").leaseTime(ofSeconds(30)).reentrant();
     private static final String WARNING = "Lock 'export' is held by a stream";
 
-    private final TestLogger log = new TestLogger();
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
     private final LockClient locks =
             LockClient.create(server, LockClientOptions.defaults().scheduler(time));
     private final Flux<Integer> rows = locks.withLockMany(EXPORT, lease -> Flux.range(0, 10));
-
-    @BeforeEach
-    void captureTheLog() {
-        Loggers.useCustomLoggers(name -> log);
-    }
 
     @ParameterizedTest
     @ValueSource(ints = {0, 3})

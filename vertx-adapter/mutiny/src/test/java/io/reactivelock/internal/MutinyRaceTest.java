@@ -1,5 +1,7 @@
 package io.reactivelock.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClientOptions;
@@ -19,7 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
@@ -49,7 +50,7 @@ class MutinyRaceTest {
 
     @AfterEach
     void close() {
-        locks.close().await().atMost(Duration.ofMinutes(2));
+        locks.close().await().atMost(PATIENCE);
     }
 
     private static LockBackend asynchronous(LockBackend server) {
@@ -86,7 +87,7 @@ class MutinyRaceTest {
         MutinyLockClient client = MutinyLockClient.create(asynchronous(server));
         race(i -> client.withLock(request(i), lease -> soon()));
         race(i -> client.withLockMany(request(i), lease -> soon().toMulti()).toUni());
-        client.close().await().atMost(Duration.ofMinutes(2));
+        client.close().await().atMost(PATIENCE);
         expectNothingLeft();
     }
 
@@ -110,7 +111,7 @@ class MutinyRaceTest {
                 .collect()
                 .last()
                 .await()
-                .atMost(Duration.ofMinutes(2));
+                .atMost(PATIENCE);
     }
 
     private static Uni<Long> soon() {
@@ -130,12 +131,10 @@ class MutinyRaceTest {
     }
 
     private void expectNothingLeft() {
-        long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
-        while (!leftovers().isEmpty() && System.nanoTime() - deadline < 0) {
+        eventually(() -> {
             System.gc(); // lets the client find dropped leases
-            LockSupport.parkNanos(10_000_000);
-        }
-        assertThat(leftovers()).isEmpty();
+            assertThat(leftovers()).isEmpty();
+        });
     }
 
     private List<String> leftovers() {

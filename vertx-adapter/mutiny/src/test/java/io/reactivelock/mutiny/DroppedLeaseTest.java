@@ -1,5 +1,6 @@
 package io.reactivelock.mutiny;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
@@ -180,7 +181,7 @@ class DroppedLeaseTest {
                 .onFailure()
                 .recoverWithNull()
                 .await()
-                .atMost(Duration.ofMinutes(2));
+                .atMost(PATIENCE);
         expectHeldUntilMaxHold();
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.mutiny;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -38,8 +39,7 @@ class MutinyBlockingTest implements BlockingCanary {
             }
             return 1;
         }));
-        assertThatThrownBy(() -> blocks.await().atMost(Duration.ofMinutes(2)))
-                .hasCauseInstanceOf(BlockingOperationError.class);
+        assertThatThrownBy(() -> blocks.await().atMost(PATIENCE)).hasCauseInstanceOf(BlockingOperationError.class);
     }
 
     @Test
@@ -74,7 +74,6 @@ class MutinyBlockingTest implements BlockingCanary {
                         .chain(held::release));
         Uni<Integer> calls =
                 contended.call(() -> many).call(() -> lost).call(() -> refused).call(client::close);
-        assertThat(onThreadThatMustNotBlock(calls).await().atMost(Duration.ofMinutes(2)))
-                .isEqualTo(50);
+        assertThat(onThreadThatMustNotBlock(calls).await().atMost(PATIENCE)).isEqualTo(50);
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.mutiny;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockRequest;
@@ -17,7 +18,7 @@ class MutinyReentryTest {
 
     @AfterEach
     void close() {
-        locks.close().await().atMost(Duration.ofMinutes(2));
+        locks.close().await().atMost(PATIENCE);
     }
 
     @Test
@@ -38,7 +39,7 @@ class MutinyReentryTest {
                         item,
                         outer -> Uni.join().all(Collections.nCopies(100, sale)).andFailFast())
                 .await()
-                .atMost(Duration.ofMinutes(2));
+                .atMost(PATIENCE);
 
         assertThat(sold).hasValue(100);
     }

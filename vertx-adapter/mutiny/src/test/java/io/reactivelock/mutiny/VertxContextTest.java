@@ -1,5 +1,6 @@
 package io.reactivelock.mutiny;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
@@ -34,7 +35,6 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Calls from a Vert.x context. Each call first waits for the lock, so that its grant arrives on another thread. */
 class VertxContextTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest REQUEST =
             LockRequest.of("lock").waitTime(PATIENCE).leaseTime(PATIENCE);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LogCapture;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.GuardContract;
@@ -13,14 +14,16 @@ import io.vertx.core.Promise;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A handler that stops reading rows because its HTTP client has disconnected. */
 @Tag("full")
 @ChangesJvm("replaces the loggers")
 class AbandonedStreamTest extends GuardContract<Database> {
     private static final VertxFencingMetrics METRICS = new VertxFencingMetrics();
+
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
 
     AbandonedStreamTest() {
         super(new GuardPair<>(Database.shared(), VertxFencingSubject.onPostgres(METRICS)));
@@ -35,8 +38,7 @@ class AbandonedStreamTest extends GuardContract<Database> {
     void closesTheStreamWithoutAWarning() { // E22
         VertxFencingGuard futures = ((VertxFencingSubject) single(database)).guard();
         await(guard.advance(resource, first));
-        TestLogger log = new TestLogger();
-        Loggers.useCustomLoggers(name -> log);
+        log.reset();
         Promise<Void> stream = Promise.promise();
 
         Future<Void> export = futures.write(

@@ -1,8 +1,10 @@
 package io.reactivelock.pgguard;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LogCapture;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
@@ -10,30 +12,21 @@ import io.vertx.core.Future;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import java.lang.reflect.Proxy;
-import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An application's wrappers around a pool and its connections. The contracts test the bare client, on real servers. */
 @ChangesJvm("the loggers")
 class HiddenClientTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
-    private final TestLogger log = new TestLogger();
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
 
     /** Each test has its own class of a wrapper, because a warning appears once for each class. */
     private final ClassLoader loader = new ClassLoader(getClass().getClassLoader()) {};
 
     private final Pool pool = wrapper(Pool.class, Future.succeededFuture(wrapper(SqlConnection.class, null)));
-
-    @BeforeEach
-    void listen() {
-        Loggers.useCustomLoggers(name -> log);
-    }
 
     @Test
     void warnsOnceOfAHiddenSocketAndAHiddenCancelRequest() { // A14, G12

@@ -1,112 +1,31 @@
 package io.reactivelock.pgguard;
 
-import io.reactivelock.fencing.r2dbc.AdvanceContract;
-import io.reactivelock.fencing.r2dbc.BulkAdvanceContract;
-import io.reactivelock.fencing.r2dbc.CheckContract;
-import io.reactivelock.fencing.r2dbc.CleanupContract;
-import io.reactivelock.fencing.r2dbc.ConnectionsContract;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.DurabilityContract;
-import io.reactivelock.fencing.r2dbc.EnforceContract;
 import io.reactivelock.fencing.r2dbc.FailoverContract;
-import io.reactivelock.fencing.r2dbc.FaultsContract;
-import io.reactivelock.fencing.r2dbc.FenceOffContract;
-import io.reactivelock.fencing.r2dbc.FenceRowsContract;
-import io.reactivelock.fencing.r2dbc.ForeignTransactionContract;
-import io.reactivelock.fencing.r2dbc.GuardObserverContract;
 import io.reactivelock.fencing.r2dbc.GuardPair;
-import io.reactivelock.fencing.r2dbc.GuardUpgradeContract;
-import io.reactivelock.fencing.r2dbc.HostileSchema;
-import io.reactivelock.fencing.r2dbc.LateWorkContract;
 import io.reactivelock.fencing.r2dbc.LockAndWriteContract;
-import io.reactivelock.fencing.r2dbc.OutcomesContract;
+import io.reactivelock.fencing.r2dbc.PostgresGuardContract;
 import io.reactivelock.fencing.r2dbc.RaceContract;
 import io.reactivelock.fencing.r2dbc.RoundTripContract;
-import io.reactivelock.fencing.r2dbc.RowFenceContract;
-import io.reactivelock.fencing.r2dbc.RunOnceContract;
-import io.reactivelock.fencing.r2dbc.SchemaRightsContract;
-import io.reactivelock.fencing.r2dbc.SilenceContract;
-import io.reactivelock.fencing.r2dbc.UpdateContract;
-import io.reactivelock.fencing.r2dbc.VerifySchemaContract;
 import io.reactivelock.fencing.r2dbc.WithLockContract;
-import io.reactivelock.fencing.r2dbc.WriteContract;
-import io.reactivelock.fencing.r2dbc.WriteOnceContract;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 
-/** The contracts on the PostgreSQL client. The contracts that concern SQL run with a hostile schema. */
+/** The contracts on the PostgreSQL client. */
 @Tag("full")
 @Tag("delayed")
-class VertxFencingGuardContractTest {
+class VertxFencingGuardContractTest extends PostgresGuardContract {
     private static final VertxFencingMetrics METRICS = new VertxFencingMetrics();
 
-    private final GuardPair<Database> plain =
-            new GuardPair<>(Database.shared(), VertxFencingSubject.onPostgres(METRICS));
-    private final GuardPair<Database> hostile = new GuardPair<>(plain.database(), HostileSchema.around(plain.driver()));
+    VertxFencingGuardContractTest() {
+        super(new GuardPair<>(Database.shared(), VertxFencingSubject.onPostgres(METRICS)));
+    }
 
     @AfterAll
     static void close() {
         METRICS.vertx().close().await();
-    }
-
-    @Nested
-    class Advances extends AdvanceContract.OnPostgres {
-        Advances() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    class Cleanup extends CleanupContract.OnPostgres {
-        Cleanup() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class BulkAdvances extends BulkAdvanceContract.OnPostgres {
-        BulkAdvances() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class FencedOffTokens extends FenceOffContract.OnPostgres {
-        FencedOffTokens() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    class Checks extends CheckContract.OnPostgres {
-        Checks() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    class Writes extends WriteContract.OnPostgres {
-        Writes() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class OneTimeWrites extends WriteOnceContract<Database> {
-        OneTimeWrites() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    class Updates extends UpdateContract.OnPostgres {
-        Updates() {
-            super(hostile);
-        }
     }
 
     @Nested
@@ -120,93 +39,6 @@ class VertxFencingGuardContractTest {
     @Nested
     class LocksAndWrites extends LockAndWriteContract.OnPostgres {
         LocksAndWrites() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class Observers extends GuardObserverContract<Database> {
-        Observers() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class Borrows extends ConnectionsContract<Database> {
-        Borrows() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class Schemas extends VerifySchemaContract.OnPostgres {
-        Schemas() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class Silences extends SilenceContract<Database> {
-        Silences() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class Faults extends FaultsContract.OnPostgres {
-        Faults() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class Outcomes extends OutcomesContract.OnPostgres {
-        Outcomes() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class FencesInRows extends RowFenceContract.OnPostgres {
-        FencesInRows() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    class EnforcedTables extends EnforceContract.OnPostgres {
-        EnforcedTables() {
-            super(hostile);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class ForeignTransactions extends ForeignTransactionContract<Database> {
-        ForeignTransactions() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class LateWork extends LateWorkContract<Database> {
-        LateWork() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class OneTimeOperations extends RunOnceContract<Database> {
-        OneTimeOperations() {
             super(plain);
         }
     }
@@ -229,14 +61,6 @@ class VertxFencingGuardContractTest {
 
     @Nested
     @Tag("nightly")
-    class Upgrades extends GuardUpgradeContract {
-        Upgrades() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
     class Standbys extends DurabilityContract {
         Standbys() {
             super(plain);
@@ -247,22 +71,6 @@ class VertxFencingGuardContractTest {
     @Tag("nightly")
     class Failovers extends FailoverContract {
         Failovers() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class FenceRows extends FenceRowsContract {
-        FenceRows() {
-            super(plain);
-        }
-    }
-
-    @Nested
-    @Tag("nightly")
-    class SchemaRights extends SchemaRightsContract {
-        SchemaRights() {
             super(plain);
         }
     }

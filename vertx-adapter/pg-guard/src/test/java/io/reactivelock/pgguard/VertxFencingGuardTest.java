@@ -1,5 +1,6 @@
 package io.reactivelock.pgguard;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -50,7 +51,7 @@ class VertxFencingGuardTest {
     private static final String DELETE_NONE = "DELETE FROM log WHERE false";
 
     private static final FencingGuardOptions PATIENT =
-            FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE);
+            FencingGuardOptions.defaults().replyTimeout(PATIENCE);
 
     private static final FencingGuardOptions HASTY =
             FencingGuardOptions.defaults().lockTimeout(Duration.ofMillis(100)).replyTimeout(Duration.ofSeconds(1));
@@ -94,7 +95,7 @@ class VertxFencingGuardTest {
     @Test
     void parallelBranchesThatReenterStoreEachSale() { // A16, A17
         VertxLockClient locks = VertxLockClient.create(vertx, InMemoryLockBackend.create());
-        LockRequest request = LockRequest.of(Database.resource()).waitTime(Database.PATIENCE);
+        LockRequest request = LockRequest.of(Database.resource()).waitTime(PATIENCE);
         database.execute("CREATE TABLE sales AS SELECT '" + request.name() + "'::text AS lock, 0 AS sold");
         await(guard.enforce("sales", "lock"));
         Function<VertxLease, Future<Object>> sale = inner -> only.query("SELECT sold FROM sales")
@@ -129,7 +130,7 @@ class VertxFencingGuardTest {
         VertxLockClient locks = VertxLockClient.create(vertx, InMemoryLockBackend.create());
         LockRequest request = LockRequest.of(Database.resource())
                 .leaseTime(Duration.ofHours(1))
-                .waitTime(Database.PATIENCE);
+                .waitTime(PATIENCE);
         Promise<Void> begun = Promise.promise();
         Promise<Void> ofDetached = Promise.promise();
         Promise<Void> slowWork = Promise.promise();

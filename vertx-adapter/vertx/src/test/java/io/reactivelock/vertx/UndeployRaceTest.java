@@ -1,5 +1,6 @@
 package io.reactivelock.vertx;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LeaseLostException;
@@ -44,8 +45,6 @@ class UndeployRaceTest {
     /** A race needs two loops, and loops beyond the cores only wait for each other. */
     private static final int LOOPS =
             Math.max(2, Math.min(4, Runtime.getRuntime().availableProcessors()));
-
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final Vertx vertx = Vertx.vertx(new VertxOptions().setEventLoopPoolSize(LOOPS));
     private final InMemoryLockBackend server = InMemoryLockBackend.create();

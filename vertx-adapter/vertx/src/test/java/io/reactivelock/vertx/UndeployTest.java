@@ -1,5 +1,6 @@
 package io.reactivelock.vertx;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -41,7 +42,6 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 @Tag("long")
 class UndeployTest {
     private static final String NAME = "order:42";
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest REQUEST =
             LockRequest.of(NAME).leaseTime(Duration.ofHours(1)).waitTime(Duration.ofHours(1));
 

@@ -1,5 +1,6 @@
 package io.reactivelock.vertx;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
@@ -38,7 +39,6 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The web page on Vert.x")
 class VertxLockPageTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration STEP = Duration.ofMillis(200);
     private static final PageViewer ANN = PageViewer.readOnly().revokingAs("ann");
 

@@ -1,5 +1,6 @@
 package io.reactivelock.chaos.fault;
 
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.AbstractRedisClient;
@@ -28,9 +29,9 @@ class FailoverFaultsTest {
         try (TestServers test = new TestServers(topology)) {
             assertClientsUseTheProxies(test);
 
-            Set<Integer> first = TestServers.get(test.servers.masters());
+            Set<Integer> first = get(test.servers.masters());
             test.inject("redis failover", new SplittableRandom(1));
-            Set<Integer> second = TestServers.get(test.servers.masters());
+            Set<Integer> second = get(test.servers.masters());
             assertThat(second).isNotEqualTo(first).hasSameSizeAs(first);
 
             assertLosesWrites(test, second);
@@ -65,14 +66,14 @@ class FailoverFaultsTest {
         Mono<Void> injection = test.fault("redis failover, writes lost")
                 .inject(new MaximalRandom(true))
                 .cache();
-        List<String> answered = TestServers.get(Flux.merge(
+        List<String> answered = get(Flux.merge(
                         injection.then(Mono.<String>empty()),
                         Flux.fromIterable(connections)
                                 .flatMap(connection -> writes(connection).takeUntilOther(injection)))
                 .collectList());
         connections.forEach(StatefulRedisConnection::close);
 
-        List<String> kept = TestServers.get(Flux.fromIterable(TestServers.get(test.servers.masters()))
+        List<String> kept = get(Flux.fromIterable(get(test.servers.masters()))
                 .flatMap(port -> test.servers
                         .nodes()
                         .control()
@@ -88,7 +89,7 @@ class FailoverFaultsTest {
     private static void writeReplicatedKey(StatefulRedisConnection<String, String> connection) {
         Mono<Long> replicas =
                 writes(connection).next().then(connection.reactive().waitForReplication(1, 10_000));
-        assertThat(TestServers.get(replicas)).isPositive();
+        assertThat(get(replicas)).isPositive();
     }
 
     /**

@@ -1,5 +1,7 @@
 package io.reactivelock.chaos.fault;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
@@ -46,23 +48,22 @@ class MySqlFaultsTest {
 
     @BeforeEach
     void connect() {
-        connection =
-                TestServers.get(Mono.from(ConnectionFactories.get(server.url(0)).create()));
-        assertThat(TestServers.get(errorOf("CREATE TABLE IF NOT EXISTS fencing_guard SELECT 1 AS token")))
+        connection = get(Mono.from(ConnectionFactories.get(server.url(0)).create()));
+        assertThat(get(errorOf("CREATE TABLE IF NOT EXISTS fencing_guard SELECT 1 AS token")))
                 .isEqualTo(SUCCESS);
     }
 
     @AfterEach
     void disconnect() {
-        Mono.from(connection.close()).block(TestServers.PATIENCE);
+        Mono.from(connection.close()).block(PATIENCE);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"mysql kill -9", "mysql KILL CONNECTION"})
     void endsSessions(String kind) {
-        inject(kind).block(TestServers.PATIENCE);
+        inject(kind).block(PATIENCE);
 
-        assertThat(TestServers.get(errorOf("SELECT 1"))).isNotEqualTo(SUCCESS);
+        assertThat(get(errorOf("SELECT 1"))).isNotEqualTo(SUCCESS);
     }
 
     @ParameterizedTest
@@ -80,7 +81,7 @@ class MySqlFaultsTest {
                 .collectList()
                 .map(errors -> errors.contains(READ_ONLY)));
 
-        assertThat(TestServers.get(errorOf(WRITE))).isEqualTo(SUCCESS);
+        assertThat(get(errorOf(WRITE))).isEqualTo(SUCCESS);
     }
 
     @Test
@@ -90,8 +91,8 @@ class MySqlFaultsTest {
         error.subscribe();
         TestServers.await(inject("mysql KILL QUERY").thenReturn(true).onErrorReturn(NotInjectedException.class, false));
 
-        assertThat(TestServers.get(error)).isEqualTo(INTERRUPTED);
-        assertThat(TestServers.get(errorOf("SELECT 1"))).isEqualTo(SUCCESS);
+        assertThat(get(error)).isEqualTo(INTERRUPTED);
+        assertThat(get(errorOf("SELECT 1"))).isEqualTo(SUCCESS);
     }
 
     private static Mono<Void> inject(String kind) {

@@ -1,5 +1,7 @@
 package io.reactivelock.chaos.fault;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
@@ -40,10 +42,8 @@ class PostgresFaultsTest {
 
     @AfterEach
     void assertHealed() {
-        Mono.from(connection.close()).onErrorComplete().block(TestServers.PATIENCE);
-        assertThat(TestServers.get(
-                        test.control().query(Integer.class, "SELECT 1").next()))
-                .isEqualTo(1);
+        Mono.from(connection.close()).onErrorComplete().block(PATIENCE);
+        assertThat(get(test.control().query(Integer.class, "SELECT 1").next())).isEqualTo(1);
     }
 
     @ParameterizedTest
@@ -57,11 +57,11 @@ class PostgresFaultsTest {
         test.inject(kind, LONGEST);
 
         assertThat(failure("SELECT 1")).isNotNull();
-        assertThat(TestServers.get(test.control()
+        assertThat(get(test.control()
                         .query(Long.class, "SELECT count(*) FROM kept")
                         .next()))
                 .isPositive();
-        assertThat(TestServers.get(test.control()
+        assertThat(get(test.control()
                         .query(Long.class, "SELECT count(*) FROM emptied")
                         .next()))
                 .isZero();
@@ -93,7 +93,7 @@ class PostgresFaultsTest {
                 .thenReturn(true)
                 .onErrorReturn(NotInjectedException.class, false));
 
-        assertThat(TestServers.get(state)).isEqualTo("57014");
+        assertThat(get(state)).isEqualTo("57014");
         assertThat(failure("SELECT 1")).isNull();
     }
 
@@ -107,13 +107,13 @@ class PostgresFaultsTest {
     }
 
     private void execute(String sql) {
-        PostgresControl.execute(connection, sql).block(TestServers.PATIENCE);
+        PostgresControl.execute(connection, sql).block(PATIENCE);
     }
 
     private @Nullable Throwable failure(String sql) {
         return PostgresControl.query(connection, Integer.class, sql)
                 .then(Mono.<Throwable>empty())
                 .onErrorResume(Mono::just)
-                .block(TestServers.PATIENCE);
+                .block(PATIENCE);
     }
 }

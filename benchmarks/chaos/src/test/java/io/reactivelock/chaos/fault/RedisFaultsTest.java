@@ -1,5 +1,7 @@
 package io.reactivelock.chaos.fault;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.api.StatefulRedisConnection;
@@ -108,7 +110,7 @@ class RedisFaultsTest {
                     IntStream.range(0, 500).mapToObj(i -> "evicted-" + i).toList();
             Flux.fromIterable(keys)
                     .concatMap(key -> connection.reactive().set(key, "x".repeat(1_000)))
-                    .blockLast(TestServers.PATIENCE);
+                    .blockLast(PATIENCE);
 
             test.inject("redis eviction", LONGEST);
 
@@ -162,16 +164,16 @@ class RedisFaultsTest {
      */
     private static long largestStep(String kind) {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
-            long right = TestServers.get(drift(connection));
+            long right = get(drift(connection));
             Mono<Void> injection = test.fault(kind).inject(LONGEST).cache();
-            long largest = TestServers.get(Flux.merge(
+            long largest = get(Flux.merge(
                             injection.then(Mono.<Long>empty()),
                             drift(connection)
                                     .repeatWhen(done -> done.delayElements(TestServers.POLL))
                                     .takeUntilOther(injection))
                     .map(drift -> drift - right)
                     .reduce(0L, (a, b) -> Math.abs(a) > Math.abs(b) ? a : b));
-            assertThat(TestServers.get(drift(connection)) - right).isBetween(-2_000L, 2_000L);
+            assertThat(get(drift(connection)) - right).isBetween(-2_000L, 2_000L);
             return largest;
         }
     }

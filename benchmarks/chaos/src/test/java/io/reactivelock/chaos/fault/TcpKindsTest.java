@@ -1,5 +1,7 @@
 package io.reactivelock.chaos.fault;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisConnectionException;
@@ -92,7 +94,7 @@ class TcpKindsTest {
             assertThat(Mono.zip(
                                     injection.thenReturn(true),
                                     onlyTheServerKnows.repeatWhenEmpty(polls -> polls.delayElements(TestServers.POLL)))
-                            .block(TestServers.PATIENCE))
+                            .block(PATIENCE))
                     .isNotNull();
             TestServers.await(Mono.fromSupplier(() -> !connection.isOpen()));
         }
@@ -113,10 +115,10 @@ class TcpKindsTest {
             Mono<Void> injection =
                     test.fault("tcp swallowed reply, redis").inject(LONGEST).cache();
             injection.subscribe();
-            assertThat(TestServers.get(connection.reactive().incr("swallowed").materialize())
+            assertThat(get(connection.reactive().incr("swallowed").materialize())
                             .isOnError())
                     .isTrue();
-            injection.block(TestServers.PATIENCE);
+            injection.block(PATIENCE);
             TestServers.await(Mono.fromSupplier(() -> !connection.isOpen()));
         }
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
@@ -144,7 +146,7 @@ class TcpKindsTest {
                 .filter(met -> met)
                 .repeatWhenEmpty(polls -> polls.delayElements(TestServers.POLL))
                 .doOnNext(seen::set);
-        assertThat(Mono.zip(injection.thenReturn(true), refused).block(TestServers.PATIENCE))
+        assertThat(Mono.zip(injection.thenReturn(true), refused).block(PATIENCE))
                 .isNotNull();
     }
 
@@ -158,12 +160,12 @@ class TcpKindsTest {
             TestServers.await(PostgresControl.query(connection, Integer.class, "SELECT 1")
                     .then(Mono.just(survives))
                     .onErrorReturn(!survives));
-            Mono.from(connection.close()).onErrorComplete().block(TestServers.PATIENCE);
+            Mono.from(connection.close()).onErrorComplete().block(PATIENCE);
         }
         var afterwards = test.connectPostgres();
-        assertThat(PostgresControl.query(afterwards, Integer.class, "SELECT 1").blockLast(TestServers.PATIENCE))
+        assertThat(PostgresControl.query(afterwards, Integer.class, "SELECT 1").blockLast(PATIENCE))
                 .isEqualTo(1);
-        Mono.from(afterwards.close()).block(TestServers.PATIENCE);
+        Mono.from(afterwards.close()).block(PATIENCE);
     }
 
     private static Duration longestPing(String kind, StatefulRedisConnection<String, String> connection) {

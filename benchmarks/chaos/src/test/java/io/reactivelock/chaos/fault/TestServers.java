@@ -1,5 +1,8 @@
 package io.reactivelock.chaos.fault;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+
 import io.lettuce.core.ClientOptions;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
@@ -11,7 +14,6 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
@@ -20,7 +22,6 @@ import reactor.core.publisher.Mono;
 
 /** Faulty servers and a client, which connects through the proxies and does not reconnect by itself. */
 final class TestServers implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration POLL = Duration.ofMillis(10);
 
     final FaultyServers servers;
@@ -75,10 +76,6 @@ final class TestServers implements AutoCloseable {
 
     Connection connectPostgres() {
         return get(Mono.from(ConnectionFactories.get(servers.dataUrl(0)).create()));
-    }
-
-    static <T> T get(Mono<? extends T> value) {
-        return Objects.requireNonNull(value.block(PATIENCE));
     }
 
     /** Polls the condition until it is true. */

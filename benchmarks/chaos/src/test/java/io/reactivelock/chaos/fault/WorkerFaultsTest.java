@@ -1,5 +1,6 @@
 package io.reactivelock.chaos.fault;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,7 +79,7 @@ class WorkerFaultsTest {
     @Test
     void killsAWorkerAndStartsAnother() {
         Process first = echo.process;
-        fault("worker kill -9").inject(LONGEST).block(TestServers.PATIENCE);
+        fault("worker kill -9").inject(LONGEST).block(PATIENCE);
         assertThat(first.isAlive()).isFalse();
         assertThat(first.exitValue()).isEqualTo(128 + 9);
         assertThat(echo.say("here")).isEqualTo("here");
@@ -89,13 +90,13 @@ class WorkerFaultsTest {
         Fault stop = fault("worker SIGSTOP");
         Mono<Void> first = stop.inject(new SplittableRandom(1)).cache();
         first.subscribe();
-        assertThatThrownBy(() -> stop.inject(new SplittableRandom(1)).block(TestServers.PATIENCE))
+        assertThatThrownBy(() -> stop.inject(new SplittableRandom(1)).block(PATIENCE))
                 .isInstanceOf(NotInjectedException.class)
                 .hasMessage("another fault is harming the worker");
-        first.block(TestServers.PATIENCE);
+        first.block(PATIENCE);
 
         echo.process.destroyForcibly().onExit().join();
-        assertThatThrownBy(() -> fault("worker kill -9").inject(LONGEST).block(TestServers.PATIENCE))
+        assertThatThrownBy(() -> fault("worker kill -9").inject(LONGEST).block(PATIENCE))
                 .isInstanceOf(NotInjectedException.class)
                 .hasMessage("the worker is down");
     }

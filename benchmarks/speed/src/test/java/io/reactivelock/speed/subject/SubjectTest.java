@@ -1,5 +1,7 @@
 package io.reactivelock.speed.subject;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.speed.harness.RedisStats;
@@ -25,8 +27,6 @@ class SubjectTest {
     /** Outlasts the test, so that no client loses a lock because the machine is busy. */
     private static final Duration LEASE_TIME = Duration.ofMinutes(10);
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private static RedisServer server;
     private static RedisStats redis;
 
@@ -44,10 +44,7 @@ class SubjectTest {
 
     @AfterEach
     void awaitClosedConnections() {
-        Mono.fromSupplier(SubjectTest::connections)
-                .filter(left -> left == 1)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(10)))
-                .block(PATIENCE);
+        waitUntil(() -> connections() == 1);
     }
 
     @ParameterizedTest

@@ -21,7 +21,7 @@ import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,7 +39,10 @@ class BlobGuardRecoveryTest implements RecordGuardLostReplyContract, RecordGuard
     private final String containerName = UUID.randomUUID().toString();
     private final BlobContainerAsyncClient container = container(AZURITE.address());
     private final URI emulator = URI.create(container.getAccountUrl());
+
+    @AutoClose
     private final TcpProxy proxy = TcpProxy.to(emulator.getHost(), emulator.getPort());
+
     private final String proxied =
             AZURITE.address().replace(emulator.getAuthority(), proxy.host() + ":" + proxy.port());
     private final BlobFencingGuard guard = BlobFencingGuard.create(container(proxied));
@@ -56,11 +59,6 @@ class BlobGuardRecoveryTest implements RecordGuardLostReplyContract, RecordGuard
     @BeforeEach
     void createContainer() {
         container.createIfNotExists().block(PATIENCE);
-    }
-
-    @AfterEach
-    void close() {
-        proxy.close();
     }
 
     @Override

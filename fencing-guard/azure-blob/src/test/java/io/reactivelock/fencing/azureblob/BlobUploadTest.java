@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.azureblob;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,7 +22,6 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -41,7 +41,6 @@ class BlobUploadTest {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final HttpPipelinePolicy NO_FAULT = (call, next) -> next.process();
 
     private final String containerName = UUID.randomUUID().toString();

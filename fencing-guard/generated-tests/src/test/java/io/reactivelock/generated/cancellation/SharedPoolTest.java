@@ -1,5 +1,6 @@
 package io.reactivelock.generated.cancellation;
 
+import static io.reactivelock.Waiting.polling;
 import static io.reactivelock.generated.cancellation.R2dbcBank.execute;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -30,9 +31,8 @@ import java.net.InetSocketAddress;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.List;
-import java.util.function.BooleanSupplier;
+import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -46,7 +46,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** Locked and unlocked callers share an R2DBC pool of one connection, and abandon statements and transactions there. */
 @Tag("full")
@@ -346,11 +345,7 @@ class SharedPoolTest extends VirtualTimeFixture {
         return database.execute(sessions + " LIKE '%" + sql + "'").size();
     }
 
-    private void until(String what, BooleanSupplier condition) {
-        await(
-                what,
-                Flux.interval(Duration.ofMillis(10), Schedulers.boundedElastic())
-                        .takeUntil(tick -> condition.getAsBoolean())
-                        .then());
+    private void until(String what, Callable<Boolean> condition) {
+        polling().atMost(Patience.LIMIT).alias(what).until(condition);
     }
 }

@@ -2,6 +2,7 @@ package io.reactivelock.generated.cancellation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LogCapture;
 import io.reactivelock.generated.Patience;
 import java.time.Duration;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -19,9 +21,6 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** Runs the library's timers on virtual time, and captures its log and Reactor's dropped errors. */
 @Isolated("replaces Reactor's parallel scheduler, loggers and hooks")
@@ -30,7 +29,10 @@ abstract class VirtualTimeFixture {
 
     final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     final Disposable.Composite resources = Disposables.composite();
-    final TestLogger log = new TestLogger();
+
+    @RegisterExtension
+    final LogCapture log = new LogCapture();
+
     final List<Throwable> dropped = new CopyOnWriteArrayList<>();
 
     @BeforeEach
@@ -42,15 +44,12 @@ abstract class VirtualTimeFixture {
             }
         });
         resources.add(() -> Schedulers.resetFrom(real));
-        Logger others = Loggers.getLogger(VirtualTimeFixture.class);
-        Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock.") ? log : others);
         Hooks.onErrorDropped(dropped::add);
     }
 
     @AfterEach
     void restore() {
         resources.dispose();
-        Loggers.resetLoggerFactory();
         Hooks.resetOnErrorDropped();
     }
 

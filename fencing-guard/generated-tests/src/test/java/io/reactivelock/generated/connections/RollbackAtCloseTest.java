@@ -2,6 +2,7 @@ package io.reactivelock.generated.connections;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LogCapture;
 import io.reactivelock.generated.Database;
 import io.reactivelock.generated.Pair;
 import io.reactivelock.generated.Server;
@@ -9,15 +10,10 @@ import io.reactivelock.testservers.PostgresExtension;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.function.Function;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Isolated;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** {@link Accepted#OPEN_AT_CLOSE} can undo writes that a pool would have committed, so it must not be silent. */
 @Tag("full")
@@ -30,18 +26,8 @@ class RollbackAtCloseTest {
     private static final String BEGIN = "execute BEGIN";
     private static final String WRITE = "execute INSERT INTO item_# VALUES (6, 6)";
 
-    private final TestLogger log = new TestLogger();
-
-    @BeforeEach
-    void captureTheWarnings() {
-        Logger others = Loggers.getLogger(RollbackAtCloseTest.class);
-        Loggers.useCustomLoggers(name -> name.endsWith(".ApplicationTransaction") ? log : others);
-    }
-
-    @AfterEach
-    void restoreTheLoggers() {
-        Loggers.resetLoggerFactory();
-    }
+    @RegisterExtension
+    private final LogCapture log = new LogCapture(".ApplicationTransaction");
 
     @Test
     void warnsOnlyOfUndoneWritesOnJdbc() throws SQLException {

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,6 @@ import reactor.util.context.Context;
 
 /** What the guard achieves with any pool, even with one that it does not know. (G10) */
 abstract class AnyPoolContract {
-
     /** Opens the pool with one connection, and without validation. */
     abstract PoolOfOne open(DriverManagerDataSource connections) throws SQLException;
 

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -42,8 +43,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
-import reactor.core.publisher.Flux;
-import reactor.core.scheduler.Schedulers;
 
 /** Habits of single drivers that a fenced connection must keep. Each program runs on the bare driver first. (E23) */
 @Tag("full")
@@ -257,10 +256,7 @@ class BareDriverTest {
                     }
                 });
                 String waiters = "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'advisory' AND query = ?";
-                Flux.interval(Duration.ofMillis(10), Schedulers.boundedElastic())
-                        .onBackpressureDrop()
-                        .filter(tick -> other.queryForObject(waiters, Long.class, query) > 0)
-                        .blockFirst(PATIENCE);
+                waitUntil(() -> other.queryForObject(waiters, Long.class, query) > 0);
 
                 connection.close();
 

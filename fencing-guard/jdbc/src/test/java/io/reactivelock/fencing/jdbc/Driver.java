@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.zaxxer.hikari.HikariConfig;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -92,8 +94,8 @@ enum Driver {
         config.setMaximumPoolSize(size);
         config.setAutoCommit(autoCommit);
         config.setInitializationFailTimeout(-1);
-        config.setConnectionTimeout(Database.PATIENCE.toMillis());
-        config.setValidationTimeout(Database.PATIENCE.toMillis() / 2);
+        config.setConnectionTimeout(PATIENCE.toMillis());
+        config.setValidationTimeout(PATIENCE.toMillis() / 2);
         return config;
     }
 

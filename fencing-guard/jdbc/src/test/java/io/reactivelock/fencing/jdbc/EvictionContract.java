@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,7 +16,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * next loan also shows that the pool has not lost its place. (G10)
  */
 abstract class EvictionContract extends AnyPoolContract {
-
     @ParameterizedTest
     @EnumSource
     void evictsASeveredConnectionOfTheApplication(PooledDriver driver) throws SQLException {

@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.Database;
@@ -23,8 +25,8 @@ final class FenceTable implements AutoCloseable {
     static final boolean IS_MEASURED = Boolean.getBoolean("reactivelock.long");
 
     private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
-            .replyTimeout(Database.PATIENCE.multipliedBy(2))
-            .lockTimeout(Database.PATIENCE);
+            .replyTimeout(PATIENCE.multipliedBy(2))
+            .lockTimeout(PATIENCE);
     private static final String HOLDER = "00000000000000010000000000000001";
 
     final JdbcFencingGuard guard;
@@ -38,7 +40,7 @@ final class FenceTable implements AutoCloseable {
         isPostgres = url.startsWith("jdbc:postgresql");
         pool.setJdbcUrl(url);
         pool.setMinimumIdle(1);
-        pool.setConnectionTimeout(Database.PATIENCE.toMillis());
+        pool.setConnectionTimeout(PATIENCE.toMillis());
         guard = JdbcFencingGuard.create(pool, IS_MEASURED ? FencingGuardOptions.defaults() : PATIENT);
         guard.createSchema();
     }

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.reactivelock.ChangesJvm;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.LogCapture;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
@@ -25,9 +26,6 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.core.JdbcTemplate;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** The guard meets a transaction that it did not begin. It never rolls that back in silence. (E5) */
 @Tag("full")
@@ -46,7 +44,10 @@ class ForeignTransactionTest {
     private final LockRequest request = LockRequest.of(resource).leaseTime(Duration.ofHours(1));
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
     private final BlockingLockClient blocking = BlockingLockClient.create(locks);
-    private final TestLogger log = new TestLogger();
+
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     private final PooledDriver driver;
     private final PoolOfOne pool;
     private final JdbcFencingGuard guard;
@@ -56,8 +57,6 @@ class ForeignTransactionTest {
         this.pool = PoolOfOne.hikari(driver.connections());
         this.guard = JdbcFencingGuard.create(pool.source(), PATIENT);
         driver.database().execute("INSERT INTO balance VALUES ('" + resource + "', 0, 0)");
-        Logger others = Loggers.getLogger("other");
-        Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock.") ? log : others);
     }
 
     @AfterEach

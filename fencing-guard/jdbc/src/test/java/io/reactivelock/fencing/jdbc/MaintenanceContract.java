@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static io.reactivelock.fencing.r2dbc.Database.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -21,7 +22,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -35,15 +36,11 @@ abstract class MaintenanceContract {
     /** A raise to tomorrow, for a store whose tokens follow the clock. */
     private static final long TOMORROW = (System.currentTimeMillis() + 86_400_000) * 1000;
 
+    @AutoClose
     final FenceTable table;
 
     MaintenanceContract(FenceTable table) {
         this.table = table;
-    }
-
-    @AfterEach
-    void close() {
-        table.close();
     }
 
     @Test
@@ -195,11 +192,7 @@ abstract class MaintenanceContract {
         return task;
     }
 
-    static void await(Callable<Boolean> condition) throws Exception {
-        long start = System.nanoTime();
-        while (!condition.call()) {
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(PATIENCE);
-            Mono.delay(Duration.ofMillis(100)).block(PATIENCE);
-        }
+    static void await(Callable<Boolean> condition) {
+        polling().pollInterval(Duration.ofMillis(100)).until(condition);
     }
 }

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.fencing.r2dbc.Database.token;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,12 +1,12 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.MySqlGuardDatabase;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
@@ -48,10 +48,10 @@ class MySqlDataSourceTest extends MySqlDataSourceContract {
         for (List<Integer> tokens : List.of(List.of(1, 2, 2), List.of(2, 3, 3), List.of(4, 4, 5))) {
             try (HikariDataSource single = Driver.pool(connections, 1, true)) {
                 JdbcFencingGuard caching = JdbcFencingGuard.create(
-                        single, FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE));
+                        single, FencingGuardOptions.defaults().replyTimeout(PATIENCE));
                 for (int token : tokens) {
                     caching.advance(resource, new FencingToken(token, new Holder(1, 1)))
-                            .block(Database.PATIENCE);
+                            .block(PATIENCE);
 
                     assertThat(database.highest(resource)).isEqualTo(token);
                 }

@@ -1,8 +1,9 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.alibaba.druid.pool.DruidDataSource;
 import com.zaxxer.hikari.HikariDataSource;
-import io.reactivelock.fencing.r2dbc.Database;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
@@ -24,7 +25,7 @@ record PoolOfOne(DataSource source, AutoCloseable owner) implements AutoCloseabl
         pool.setUsername(connections.getUsername());
         pool.setPassword(connections.getPassword());
         pool.setMaxActive(1);
-        pool.setMaxWait(Database.PATIENCE.toMillis());
+        pool.setMaxWait(PATIENCE.toMillis());
         pool.setTestWhileIdle(false);
         return new PoolOfOne(pool, pool);
     }

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -8,6 +8,7 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.ChangesJvm;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.LogCapture;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -20,16 +21,18 @@ import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
 
 /** Without auto-commit, HikariCP lends a connection inside the transaction of its own statements. (E5) */
 @Tag("nightly")
 @ChangesJvm("replaces the loggers")
 class PoolSetUpTest {
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     private final Database database = Database.shared();
     private final String resource = UUID.randomUUID().toString();
     private final String insert = "INSERT INTO log (resource) VALUES ('" + resource + "') RETURNING resource";
@@ -72,13 +75,7 @@ class PoolSetUpTest {
     void commitsNoTransactionThatHasWritten() {
         pool.setConnectionInitSql(insert);
 
-        TestLogger log = new TestLogger();
-        Loggers.useCustomLoggers(name -> log);
-        try {
-            assertThatThrownBy(this::writeUnderLock).hasMessageContaining("the transaction began before the lock");
-        } finally {
-            Loggers.resetLoggerFactory();
-        }
+        assertThatThrownBy(this::writeUnderLock).hasMessageContaining("the transaction began before the lock");
 
         assertThat(log.getErrContent()).containsOnlyOnce("init SQL has written without a commit");
         assertThat(rows()).isZero();
@@ -105,13 +102,7 @@ class PoolSetUpTest {
     void warnsOfAWrappedPoolUnlessItIsolatesItsStatements(boolean isolates) {
         pool.setConnectionInitSql("SET application_name = 'till'");
         pool.setIsolateInternalQueries(isolates);
-        TestLogger log = new TestLogger();
-        Loggers.useCustomLoggers(name -> log);
-        try {
-            JdbcFencingGuard.create(new DelegatingDataSource(pool)).verifySchema();
-        } finally {
-            Loggers.resetLoggerFactory();
-        }
+        JdbcFencingGuard.create(new DelegatingDataSource(pool)).verifySchema();
 
         assertThat(log.getErrContent().contains("leaves its own statements uncommitted"))
                 .isEqualTo(!isolates);

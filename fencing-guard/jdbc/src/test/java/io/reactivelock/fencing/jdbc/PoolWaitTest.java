@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,8 +23,6 @@ import org.springframework.jdbc.datasource.AbstractDataSource;
 /** A holder's wait for a pool that has no free connection, and no timeout of its own. */
 @Tag("nightly")
 class PoolWaitTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private static final class ExhaustedPool extends AbstractDataSource {
         @Override
         public Connection getConnection() throws SQLException {

@@ -1,10 +1,11 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.fencing.r2dbc.MySqlProceduresContract;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
@@ -45,7 +46,7 @@ class ProceduresTest {
             String url = user.jdbcUrl().replace("jdbc:mariadb:", severalHosts ? balancing : plain);
             DataSource fenced = JdbcFencingGuard.create(
                             new DriverManagerDataSource(url + "&allowMultiQueries=true&useSSL=false"),
-                            FencingGuardOptions.defaults().replyTimeout(Database.PATIENCE))
+                            FencingGuardOptions.defaults().replyTimeout(PATIENCE))
                     .dataSource();
             BlockingLockClient.create(client).runWithLock(lock, lease -> {
                 try (Connection connection = fenced.getConnection()) {

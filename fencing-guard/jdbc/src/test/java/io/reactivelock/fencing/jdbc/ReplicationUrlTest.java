@@ -1,12 +1,12 @@
 package io.reactivelock.fencing.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
-import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
@@ -43,7 +43,7 @@ class ReplicationUrlTest {
 
     @AfterEach
     void close() {
-        locks.close().block(Database.PATIENCE);
+        locks.close().block(PATIENCE);
         replica.close();
     }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.mysql;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -12,7 +13,6 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import io.reactivelock.testservers.MySqlExtension;
 import java.lang.reflect.Field;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -51,10 +51,7 @@ class RequestQueueTest {
             start(connection, "first", replies.get(0));
             Mono.fromFuture(queue.paused).block(PATIENCE);
             Thread second = start(connection, "second", replies.get(1));
-            Flux.interval(Duration.ofMillis(5))
-                    .onBackpressureDrop()
-                    .filter(tick -> queue.inside.get() > 1 || second.getState() == Thread.State.BLOCKED)
-                    .blockFirst(PATIENCE);
+            waitUntil(() -> queue.inside.get() > 1 || second.getState() == Thread.State.BLOCKED);
             int inside = queue.inside.get();
             queue.resumed.complete(true);
 

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.mysql;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,6 +9,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.LogCapture;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.Database;
@@ -34,9 +35,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.Isolated;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** A schema of the previous release and a missing right cause a warning, and the guard works where it is safe. */
 @Tag("full")
@@ -55,7 +53,10 @@ class SchemaGapsTest {
 
     private final MySqlDatabase database = MYSQL.server().newDatabase();
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
-    private final TestLogger log = new TestLogger();
+
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     private final FencedShop shop = FencedShop.of(database.r2dbcMariadbUrl());
     private final R2dbcFencingGuard guard = shop.guard();
 
@@ -68,14 +69,10 @@ class SchemaGapsTest {
                 "CREATE PROCEDURE transfer() BEGIN START TRANSACTION; " + SALE
                         + "; INSERT INTO stock VALUES (1, 0); COMMIT; END",
                 "CREATE PROCEDURE sell() " + SALE);
-        // Drivers keep their first logger, and a TestLogger throws on a message that contains a percent sign.
-        Logger others = Loggers.getLogger("others");
-        Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") ? log : others);
     }
 
     @AfterEach
     void close() {
-        Loggers.resetLoggerFactory();
         locks.close().block(PATIENCE);
     }
 

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.mysql;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.ConnectionFactories;
@@ -13,7 +14,6 @@ import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +71,7 @@ class WithoutPostgresTest {
                     .then(Once.create(factory, "shop").remember("id", connection -> Mono.just("result")))
                     .then(guard.fenceOff("item", 7))
                     .then(guard.highestToken("item"))
-                    .blockOptional(Duration.ofMinutes(2))
+                    .blockOptional(PATIENCE)
                     .orElseThrow()
                     .value();
         }

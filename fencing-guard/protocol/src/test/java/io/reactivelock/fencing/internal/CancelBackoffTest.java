@@ -1,12 +1,13 @@
 package io.reactivelock.fencing.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 class CancelBackoffTest {
-
     @Test
     void repeatsQuicklyAtFirstAndRarelyLater() { // T4, G13
         StepVerifier.withVirtualTime(
@@ -16,7 +17,7 @@ class CancelBackoffTest {
                 .thenAwait(Duration.ofSeconds(30))
                 .expectNextCount(21)
                 .expectComplete()
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
     }
 
     @Test
@@ -27,6 +28,6 @@ class CancelBackoffTest {
                 .thenAwait(Duration.ofSeconds(6))
                 .expectNextCount(5)
                 .expectComplete()
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
     }
 }

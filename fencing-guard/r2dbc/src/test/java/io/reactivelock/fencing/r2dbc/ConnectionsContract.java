@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -50,7 +50,7 @@ public abstract class ConnectionsContract<D extends GuardDatabase> extends Guard
         Long ended = Flux.range(0, CALLS)
                 .flatMap(i -> call(i).then(Mono.just(1)).onErrorReturn(1), 16)
                 .count()
-                .block(Duration.ofMinutes(2));
+                .block(PATIENCE);
 
         assertThat(ended).isEqualTo(CALLS);
         awaitBorrowed(0);

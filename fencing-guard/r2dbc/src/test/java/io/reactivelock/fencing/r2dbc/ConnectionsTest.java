@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.fencing.r2dbc.Database.resource;
 import static io.reactivelock.fencing.r2dbc.Database.run;
 import static io.reactivelock.fencing.r2dbc.Database.token;
@@ -86,7 +87,7 @@ class ConnectionsTest {
         Flux.range(0, CANCELS)
                 .flatMap(i -> cancelAfter(call(i), ThreadLocalRandom.current().nextInt(3_000)), 16)
                 .then()
-                .block(Duration.ofMinutes(2));
+                .block(PATIENCE);
 
         awaitNoneAcquired();
         assertThat(openTransactions()).isZero();
@@ -187,10 +188,7 @@ class ConnectionsTest {
         crossed.write(resource, token, connection -> Mono.<Void>fromRunnable(() -> worked.set(true)))
                 .subscribe(subscriber);
 
-        Mono.fromSupplier(subscriber::isDisposed)
-                .filter(cancelled -> cancelled)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
+        waitUntil(subscriber::isDisposed);
         awaitNoneAcquired();
         assertThat(worked).isFalse();
     }
@@ -224,10 +222,7 @@ class ConnectionsTest {
         repeat.dispose();
         Database.close(holding);
 
-        Mono.fromSupplier(shared::isAutoCommit)
-                .filter(ended -> ended)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
+        waitUntil(shared::isAutoCommit);
         Database.close(shared);
     }
 
@@ -366,10 +361,7 @@ class ConnectionsTest {
     }
 
     private void awaitAcquired(int connections) {
-        Mono.fromSupplier(() -> metrics().acquiredSize() + metrics().pendingAcquireSize())
-                .filter(size -> size == connections)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
+        waitUntil(() -> metrics().acquiredSize() + metrics().pendingAcquireSize() == connections);
     }
 
     private PoolMetrics metrics() {

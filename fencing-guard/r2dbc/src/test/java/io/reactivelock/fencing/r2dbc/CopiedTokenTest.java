@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.Connection;
@@ -80,11 +81,10 @@ class CopiedTokenTest {
         WeakReference<FencingToken> copy = advanceWithACopy(lease.token(), advance);
         guard.advance(name, new FencingToken(lease.token().value() + 1, new Holder(7, 7)))
                 .block(PATIENCE);
-        Flux.interval(Duration.ZERO, Duration.ofMillis(50))
-                .onBackpressureDrop()
-                .doOnNext(tick -> System.gc())
-                .any(tick -> copy.get() == null)
-                .block(PATIENCE);
+        waitUntil(() -> {
+            System.gc();
+            return copy.get() == null;
+        });
 
         assertThatThrownBy(() -> write(lease.putInto(Context.empty()))).isInstanceOf(StaleTokenException.class);
     }

@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
@@ -26,8 +28,6 @@ import reactor.core.publisher.Mono;
  * server's replies are delayed, the methods that prepare and inspect the schema bypass the delay.
  */
 public final class Database implements GuardDatabase {
-    public static final Duration PATIENCE = Duration.ofMinutes(2);
-
     /** The script takes a lock that all schemas share. A long queue for it waits here, where no timeout runs. */
     private static final Object SCRIPT = new Object();
 

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -161,7 +162,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
     /** An advance that has lost its session starts again in another one, where it would wait for the standby too. */
     private static void cancelRepeats(Mono<?> call, long firstSession) {
         String cancel = waits("count(pg_cancel_backend(pid))") + " AND pid <> " + firstSession;
-        CompletableFuture<?> end = call.timeout(Database.PATIENCE).toFuture();
+        CompletableFuture<?> end = call.timeout(PATIENCE).toFuture();
         while (!end.isDone()) {
             waiting.number(cancel);
         }

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -43,7 +44,6 @@ import reactor.util.context.Context;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class EquivalenceContract {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
             .replyTimeout(PATIENCE.multipliedBy(3))
             .lockTimeout(PATIENCE.multipliedBy(2))

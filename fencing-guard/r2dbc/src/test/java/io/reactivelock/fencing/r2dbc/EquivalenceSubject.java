@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -120,7 +122,7 @@ public interface EquivalenceSubject {
 
         @Override
         public void close() {
-            guard.close().block(Database.PATIENCE);
+            guard.close().block(PATIENCE);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.fencing.FencingGuard.NOBODY;
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
 import static io.reactivelock.fencing.r2dbc.Database.token;
 import static org.assertj.core.api.Assertions.assertThat;
 

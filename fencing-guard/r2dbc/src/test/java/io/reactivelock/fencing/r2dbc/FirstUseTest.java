@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static io.reactivelock.fencing.r2dbc.Terminal.ENDED;
 import static io.reactivelock.fencing.r2dbc.Terminal.OK;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -288,13 +289,11 @@ class FirstUseTest extends EntryFixture {
     /** Starts a call, and returns when a user of this test's fences blocks it. Fails if the call ends instead. */
     private <T> Mono<T> waiting(Mono<T> call) {
         CompletableFuture<T> outcome = call.toFuture();
-        long deadline = System.nanoTime() + PATIENCE.toNanos();
         String blocked = "SELECT count(*) FROM pg_locks WHERE NOT granted AND pg_blocking_pids(pid)"
                 + " && ARRAY(SELECT pid FROM pg_locks WHERE relation = 'fencing_guard'::regclass)";
-        while (database.number(blocked) == 0) {
-            assertThat(outcome).as("a call that must wait").isNotDone();
-            assertThat(deadline - System.nanoTime()).isPositive();
-        }
+        polling()
+                .failFast("a call that must wait has ended", outcome::isDone)
+                .until(() -> database.number(blocked) > 0);
         return Mono.fromFuture(outcome);
     }
 

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
@@ -22,7 +22,6 @@ import reactor.core.publisher.Mono;
 /** Transactions that other code has begun: a transaction manager, or an earlier user of a pooled connection. */
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class ForeignTransactionContract<D extends GuardDatabase> extends GuardContract<D> {
-
     private final TcpProxy proxy = proxy();
     private final GuardSubject single = behind(proxy, 1);
 

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -237,9 +238,7 @@ public abstract class GuardContract<D extends GuardDatabase> {
     }
 
     final void awaitBorrowed(int connections) {
-        await(Mono.fromSupplier(() -> guard.borrowed())
-                .filter(size -> size == connections)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5))));
+        waitUntil(() -> guard.borrowed() == connections);
     }
 
     /** Returns the error of a call, which must fail without a value. */

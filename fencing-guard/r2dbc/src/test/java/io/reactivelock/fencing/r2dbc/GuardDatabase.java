@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.testservers.ReplyDelay;
@@ -91,13 +91,8 @@ public interface GuardDatabase {
 
     /** Asks on the caller's thread until a fact holds. Tests that run side by side ask less often. */
     static void until(String fact, BooleanSupplier holds) {
-        long start = System.nanoTime();
-        while (!holds.getAsBoolean()) {
-            if (System.nanoTime() - start > PATIENCE.toNanos()) {
-                throw new AssertionError("waited in vain for " + fact);
-            }
-            Mono.delay(Duration.ofMillis(ReplyDelay.isSet() ? 250 : 5)).block();
-        }
+        Duration interval = Duration.ofMillis(ReplyDelay.isSet() ? 250 : 5);
+        polling().alias(fact).pollInterval(interval).until(holds::getAsBoolean);
     }
 
     /** Returns the committed fence of a resource, or 0 if it has none. */

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Objects;
@@ -16,7 +16,6 @@ import reactor.core.publisher.Sinks;
 /** Work that continues after its call has failed. */
 @SuppressWarnings("this-escape") // the fields use only final methods of the base
 public abstract class LateWorkContract<D extends GuardDatabase> extends GuardContract<D> {
-
     private final GuardSubject single = single(database);
 
     protected LateWorkContract(GuardPair<D> pair) {

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Lease;
@@ -27,7 +27,6 @@ import reactor.core.publisher.Sinks;
 
 /** The lock and the guarded transaction in one call. */
 public abstract class LockAndWriteContract<D extends GuardDatabase> extends GuardContract<D> {
-
     final LockRequest request = LockRequest.of(resource).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
     final ForgetfulBackend backend = new ForgetfulBackend(true);
     final LockClient locks = LockClient.create(

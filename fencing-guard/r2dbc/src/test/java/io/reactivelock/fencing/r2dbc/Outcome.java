@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import java.util.List;
 import java.util.Objects;
 import org.reactivestreams.Publisher;
@@ -18,11 +20,11 @@ public final class Outcome {
      * Subscribes, waits until the publisher has ended, and returns the verifier of its signals.
      *
      * @param publisher a publisher that ends without a cancel
-     * @throws IllegalStateException if it has not ended within {@link Database#PATIENCE}
+     * @throws IllegalStateException if it has not ended within {@link io.reactivelock.Waiting#PATIENCE}
      */
     public static <T> StepVerifier.FirstStep<T> of(Publisher<T> publisher) {
         List<Signal<T>> signals =
-                Flux.from(publisher).materialize().collectList().block(Database.PATIENCE);
+                Flux.from(publisher).materialize().collectList().block(PATIENCE);
         return StepVerifier.create(
                 Flux.fromIterable(Objects.requireNonNull(signals)).dematerialize());
     }

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -79,7 +79,7 @@ class PgBouncerTest {
                                                 .thenReturn(1L))),
                         6)
                 .count()
-                .block(Duration.ofMinutes(2));
+                .block(PATIENCE);
 
         assertThat(written).isEqualTo(600);
         assertThat(database.number("SELECT count(*) FROM log")).isEqualTo(400);

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -168,7 +169,7 @@ public record R2dbcSubject(
     @Override
     public GuardSession connect() {
         return new R2dbcSession(
-                Objects.requireNonNull(Mono.from(connections.create()).block(Database.PATIENCE)));
+                Objects.requireNonNull(Mono.from(connections.create()).block(PATIENCE)));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -232,7 +233,7 @@ public abstract class RowFenceContract<D extends GuardDatabase> extends GuardCon
             Flux.range(1, LANES)
                     .flatMap(lane -> lane(subject, String.valueOf(lane), written, accepted))
                     .then()
-                    .block(Duration.ofMinutes(2));
+                    .block(PATIENCE);
             return accepted.sum();
         }
 

@@ -1,10 +1,11 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.fencing.r2dbc.Terminal.OK;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.LogCapture;
 import io.reactivelock.testservers.PostgresServer;
 import java.util.List;
 import java.util.Map;
@@ -12,13 +13,11 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.api.parallel.Isolated;
 import reactor.core.publisher.Mono;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** The check of the schema warns about each gap that only some programs meet, and its advice closes that gap. (E1) */
 @Tag("full")
@@ -26,6 +25,9 @@ import reactor.util.Loggers;
 @Execution(ExecutionMode.SAME_THREAD)
 class SchemaWarningsTest extends EntryFixture {
     private static final Pattern ADVICE = Pattern.compile("[Rr]un (GRANT .*)");
+
+    @RegisterExtension
+    private final LogCapture log = new LogCapture(".InstalledSchema");
 
     @Test
     void namesTheRightsThatTheApplicationLacks() {
@@ -128,20 +130,14 @@ class SchemaWarningsTest extends EntryFixture {
         ADVICE.matcher(warnings).results().forEach(advice -> database.execute(advice.group(1)));
     }
 
-    private static String verify(ConnectionFactory connections) {
+    private String verify(ConnectionFactory connections) {
         return warningsOf(connections, R2dbcFencingGuard::verifySchema);
     }
 
-    private static String warningsOf(ConnectionFactory connections, Function<R2dbcFencingGuard, Mono<Void>> call) {
+    private String warningsOf(ConnectionFactory connections, Function<R2dbcFencingGuard, Mono<Void>> call) {
         R2dbcFencingGuard guard = R2dbcFencingGuard.create(connections, PATIENT);
-        TestLogger log = new TestLogger();
-        Logger others = Loggers.getLogger("others");
-        Loggers.useCustomLoggers(name -> name.endsWith(".InstalledSchema") ? log : others);
-        try {
-            call.apply(guard).block(PATIENCE);
-        } finally {
-            Loggers.resetLoggerFactory();
-        }
+        log.reset();
+        call.apply(guard).block(PATIENCE);
         return log.getErrContent();
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
@@ -30,7 +31,6 @@ import reactor.core.publisher.Sinks;
 @Tag("nightly")
 @Tag("undelayed") // these tests have a proxy of their own, and count its connections
 public abstract class SilenceContract<D extends GuardDatabase> extends GuardContract<D> {
-
     static final FencingGuardOptions SHORT_LIMIT = PATIENT.silenceLimit(Duration.ofSeconds(5));
 
     /** The shortest limit within which the detector asks the server again. */
@@ -147,9 +147,7 @@ public abstract class SilenceContract<D extends GuardDatabase> extends GuardCont
 
         assertFails(pooled.write(resource, first, this::insert), Kind.TRANSIENT);
 
-        await(Mono.fromSupplier(() -> proxy.connections().stream().noneMatch(forgotten::contains))
-                .filter(areClosed -> areClosed)
-                .repeatWhenEmpty(open -> open.delayElements(Duration.ofMillis(50))));
+        waitUntil(() -> proxy.connections().stream().noneMatch(forgotten::contains));
         await(pooled.write(resource, first, this::insert));
         assertThat(written()).isOne();
     }

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.Unpooled;
@@ -24,7 +24,6 @@ import reactor.core.publisher.Mono;
 /** Work that keeps the server waiting. To the server, it looks like a dead connection. */
 @Tag("nightly")
 class SlowApplicationTest {
-
     private static final Duration PAUSE =
             SilenceContract.SHORT_LIMIT.silenceLimit().plusSeconds(4);
 

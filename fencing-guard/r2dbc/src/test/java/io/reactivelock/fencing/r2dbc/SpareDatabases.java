@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.testservers.ReplyDelay;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
@@ -58,7 +60,7 @@ public final class SpareDatabases {
     /** Returns null if no database comes back, because failed tests have kept them all. */
     private @Nullable GuardDatabase awaitFree() {
         try {
-            return free.poll(Database.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            return free.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new IllegalStateException("interrupted during the wait for a database", e);

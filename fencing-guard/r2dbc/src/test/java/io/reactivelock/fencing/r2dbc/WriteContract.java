@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -22,7 +22,6 @@ import reactor.core.scheduler.Schedulers;
 
 /** A transaction that the guard begins and commits. */
 public abstract class WriteContract<D extends GuardDatabase> extends GuardContract<D> {
-
     protected WriteContract(GuardPair<D> pair) {
         super(pair);
     }

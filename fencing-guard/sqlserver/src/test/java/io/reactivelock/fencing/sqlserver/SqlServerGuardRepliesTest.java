@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.sqlserver;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -39,7 +40,6 @@ import reactor.core.publisher.Sinks;
 @Tag("full")
 class SqlServerGuardRepliesTest {
     private static final String SELL = "UPDATE stock SET units = units - 1";
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     private final List<ConnectionPool> pools = new CopyOnWriteArrayList<>();
     private final List<String> sent = new CopyOnWriteArrayList<>();

@@ -1,5 +1,6 @@
 package io.reactivelock.azureblob;
 
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -221,9 +222,5 @@ class BlobDirectoryTest {
 
     private ListedHold hold() {
         return get(directory.inspect(NAME)).holds().get(0);
-    }
-
-    private static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(Duration.ofMinutes(2)));
     }
 }

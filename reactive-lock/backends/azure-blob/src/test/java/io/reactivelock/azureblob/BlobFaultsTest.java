@@ -1,5 +1,6 @@
 package io.reactivelock.azureblob;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -44,7 +45,6 @@ class BlobFaultsTest implements MovedEndpointContract {
     @RegisterExtension
     static final OptionalServerExtension AZURITE = new OptionalServerExtension(OptionalServer.AZURITE);
 
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final HttpPipelinePolicy NO_FAULT = (call, next) -> next.process();
 
     private final String containerName = UUID.randomUUID().toString();

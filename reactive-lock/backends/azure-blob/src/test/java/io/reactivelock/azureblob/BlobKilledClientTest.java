@@ -1,5 +1,6 @@
 package io.reactivelock.azureblob;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.azure.storage.blob.BlobContainerAsyncClient;
@@ -43,7 +44,7 @@ class BlobKilledClientTest implements KilledClientContract {
                 .connectionString(connectionString)
                 .buildAsyncClient()
                 .getBlobContainerAsyncClient("killed-clients");
-        container.createIfNotExists().block(Duration.ofMinutes(2));
+        container.createIfNotExists().block(PATIENCE);
         return container;
     }
 

@@ -1,5 +1,7 @@
 package io.reactivelock.azureblob;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.azure.storage.blob.BlobContainerAsyncClient;
 import com.azure.storage.blob.BlobServiceClientBuilder;
 import com.azure.storage.common.policy.RequestRetryOptions;
@@ -18,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -35,7 +37,10 @@ class BlobRecoveryTest implements LostReplyContract, RestartContract, OverloadCo
     private final String containerName = UUID.randomUUID().toString();
     private final BlobContainerAsyncClient container = container(AZURITE.address());
     private final URI emulator = URI.create(container.getAccountUrl());
+
+    @AutoClose
     private final TcpProxy proxy = TcpProxy.to(emulator.getHost(), emulator.getPort());
+
     private final String proxied =
             AZURITE.address().replace(emulator.getAuthority(), proxy.host() + ":" + proxy.port());
     private final LockBackend backend = BlobLockBackend.create(container(proxied));
@@ -50,12 +55,7 @@ class BlobRecoveryTest implements LostReplyContract, RestartContract, OverloadCo
 
     @BeforeEach
     void createContainer() {
-        container.createIfNotExists().block(Duration.ofMinutes(2));
-    }
-
-    @AfterEach
-    void close() {
-        proxy.close();
+        container.createIfNotExists().block(PATIENCE);
     }
 
     @Override

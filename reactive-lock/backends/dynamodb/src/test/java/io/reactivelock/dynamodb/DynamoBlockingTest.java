@@ -1,9 +1,9 @@
 package io.reactivelock.dynamodb;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.dynamodb.DynamoFixture.LEASE;
 import static io.reactivelock.dynamodb.DynamoFixture.command;
-import static io.reactivelock.dynamodb.DynamoFixture.get;
-import static io.reactivelock.dynamodb.DynamoFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.BlockingCanary;

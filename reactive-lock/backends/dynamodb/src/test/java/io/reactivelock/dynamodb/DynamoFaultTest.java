@@ -1,15 +1,16 @@
 package io.reactivelock.dynamodb;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.dynamodb.DynamoFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.dynamodb.DynamoFixture.TABLE;
 import static io.reactivelock.dynamodb.DynamoFixture.command;
-import static io.reactivelock.dynamodb.DynamoFixture.get;
-import static io.reactivelock.dynamodb.DynamoFixture.holder;
-import static io.reactivelock.dynamodb.DynamoFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -167,7 +168,7 @@ class DynamoFaultTest implements KilledClientContract {
     @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")
     void aCancelAtAnyMomentLeavesNoLock() {
         String name = holder().toString();
-        List<Holder> holders = Stream.generate(DynamoFixture::holder).limit(100).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(100).toList();
         Flux.fromIterable(holders)
                 .flatMap(
                         holder -> backend.tryAcquire(command(name, holder))

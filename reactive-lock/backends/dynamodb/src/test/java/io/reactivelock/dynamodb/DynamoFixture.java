@@ -1,15 +1,14 @@
 package io.reactivelock.dynamodb;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.ReplyDelay;
 import java.net.URI;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
@@ -29,7 +28,6 @@ import software.amazon.awssdk.services.dynamodb.model.ScalarAttributeType;
 
 /** A client of the shared server, and the table. */
 final class DynamoFixture {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofSeconds(30);
     static final String TABLE = "reactive-lock-tests";
 
@@ -80,21 +78,7 @@ final class DynamoFixture {
         return client;
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     static AcquireCommand command(String name, Holder holder) {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
-    }
-
-    /** Returns the token of a grant. Any other result fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 }

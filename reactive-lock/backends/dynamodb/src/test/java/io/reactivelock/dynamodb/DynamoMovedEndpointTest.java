@@ -1,6 +1,7 @@
 package io.reactivelock.dynamodb;
 
-import static io.reactivelock.dynamodb.DynamoFixture.holder;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spi.LockBackend;
@@ -51,7 +52,7 @@ class DynamoMovedEndpointTest implements MovedEndpointContract {
     private static void acquireAndClose(DynamoDbAsyncClient client) {
         try (client) {
             LockBackend backend = DynamoLockBackend.create(client, DynamoFixture.TABLE);
-            DynamoFixture.get(backend.tryAcquire(DynamoFixture.command(holder().toString(), holder()))
+            get(backend.tryAcquire(DynamoFixture.command(holder().toString(), holder()))
                     .delayUntil(granted -> backend.close()));
         }
     }

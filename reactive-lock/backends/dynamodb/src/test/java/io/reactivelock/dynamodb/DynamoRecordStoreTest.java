@@ -1,6 +1,7 @@
 package io.reactivelock.dynamodb;
 
-import static io.reactivelock.dynamodb.DynamoFixture.get;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.record.LockRecord;
@@ -15,7 +16,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -34,13 +35,15 @@ class DynamoRecordStoreTest implements RecordStoreContract {
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
-    private final String name = DynamoFixture.holder().toString();
-    private final LockRecord held = new LockRecord(1, DynamoFixture.holder(), 1, 1, 30_000, null);
+    private final String name = holder().toString();
+    private final LockRecord held = new LockRecord(1, holder(), 1, 1, 30_000, null);
 
     /** The date of each reply, or null for that of the server. */
     private volatile @Nullable String date;
 
     private final List<GetItemRequest> reads = new CopyOnWriteArrayList<>();
+
+    @AutoClose
     private final DynamoDbAsyncClient client = DynamoFixture.client(new ExecutionInterceptor() {
         @Override
         public void beforeExecution(Context.BeforeExecution context, ExecutionAttributes attributes) {
@@ -57,16 +60,12 @@ class DynamoRecordStoreTest implements RecordStoreContract {
                     : reply.toBuilder().putHeader("Date", date).build();
         }
     });
+
     private final RecordStore store = new DynamoRecordStore(client, DynamoFixture.TABLE, time);
 
     @Override
     public RecordStore store() {
         return store;
-    }
-
-    @AfterEach
-    void close() {
-        client.close();
     }
 
     @Test
@@ -107,7 +106,7 @@ class DynamoRecordStoreTest implements RecordStoreContract {
         date = "Mon, 1 Jan 2001 10:00:00 GMT";
         get(store.read(name).then(store.create(name, held)));
         date = null;
-        AcquireCommand command = new AcquireCommand(name, DynamoFixture.holder(), Duration.ofMinutes(10), 0, 1);
+        AcquireCommand command = new AcquireCommand(name, holder(), Duration.ofMinutes(10), 0, 1);
         DynamoLockBackend trusting = DynamoLockBackend.create(client, DynamoFixture.TABLE);
         DynamoLockBackend wary = trusting.trustRecordAge(false);
 

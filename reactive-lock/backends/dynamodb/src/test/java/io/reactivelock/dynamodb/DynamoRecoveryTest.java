@@ -1,6 +1,6 @@
 package io.reactivelock.dynamodb;
 
-import static io.reactivelock.dynamodb.DynamoFixture.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.dynamodb.DynamoFixture.TABLE;
 
 import io.reactivelock.spi.LockBackend;

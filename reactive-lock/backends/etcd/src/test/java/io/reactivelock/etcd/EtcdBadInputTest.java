@@ -1,7 +1,7 @@
 package io.reactivelock.etcd;
 
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockBackendException;
@@ -66,7 +66,7 @@ class EtcdBadInputTest {
                 .isInstanceOf(error)
                 .hasMessageContaining(why);
         client.close().block(PATIENCE);
-        await("the counts are back at " + before, () -> {
+        waitUntil("the counts are back at " + before, () -> {
             List<Long> now = left();
             return IntStream.range(0, now.size()).allMatch(i -> now.get(i) <= before.get(i));
         });

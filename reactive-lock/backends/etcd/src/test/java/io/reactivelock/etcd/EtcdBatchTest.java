@@ -1,12 +1,12 @@
 package io.reactivelock.etcd;
 
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.name;
-import static io.reactivelock.etcd.EtcdFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -257,7 +257,7 @@ class EtcdBatchTest {
         List<CompletableFuture<AttemptResult>> attempts = attempt(commands);
         calls.holdNext(1);
         time.advanceTimeBy(MAX_DELAY);
-        await(
+        waitUntil(
                 "the batch is applied",
                 () -> !fixture.stored(commands.get(0).name()).isEmpty());
 
@@ -315,7 +315,7 @@ class EtcdBatchTest {
         List<AcquireCommand> unanswered = occupyAttempts();
         occupyReleases();
         // etcd must accept these first, because gRPC delivers an error even without demand.
-        unanswered.forEach(command -> await(
+        unanswered.forEach(command -> waitUntil(
                 "the entry is written", () -> !fixture.stored(command.name()).isEmpty()));
         MaintenanceGrpc.newBlockingStub(channel)
                 .alarm(AlarmRequest.newBuilder()

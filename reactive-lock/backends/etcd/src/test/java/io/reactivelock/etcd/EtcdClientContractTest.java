@@ -1,5 +1,7 @@
 package io.reactivelock.etcd;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockQueueContract;
@@ -19,6 +21,6 @@ class EtcdClientContractTest implements LockCancellationContract, LockQueueContr
 
     @Override
     public LockBackend backend() {
-        return EtcdLockBackend.create(ETCD.server().uri()).replyTimeout(EtcdFixture.PATIENCE);
+        return EtcdLockBackend.create(ETCD.server().uri()).replyTimeout(PATIENCE);
     }
 }

@@ -1,13 +1,14 @@
 package io.reactivelock.etcd;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.etcd.EtcdFixture.LEASE;
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.name;
 import static io.reactivelock.etcd.EtcdFixture.renewal;
-import static io.reactivelock.etcd.EtcdFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -78,6 +79,6 @@ class EtcdClusterTest {
 
     /** Retries, because electing a leader takes time on a busy machine. */
     private static <T> T answer(Mono<T> call) {
-        return EtcdFixture.get(untilAnswered(call));
+        return get(untilAnswered(call));
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.etcd;
 
+import static io.reactivelock.Grants.holder;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockBackendException;
@@ -79,7 +80,7 @@ class EtcdContractTest
     /** Returns an entry without an etcd lease, an entry without a holder, and a last token that is not a number. */
     @Override
     public List<ForeignEntry> foreignEntries(String lockName) {
-        String entry = "lock/" + lockName + "\0" + EtcdFixture.holder();
+        String entry = "lock/" + lockName + "\0" + holder();
         return List.of(
                 entry(lockName, entry, "31"),
                 entry(lockName, "lock/" + lockName + "\0me", "31"),

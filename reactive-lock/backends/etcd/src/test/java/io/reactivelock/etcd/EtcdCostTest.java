@@ -1,14 +1,14 @@
 package io.reactivelock.etcd;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.etcd.EtcdFixture.CHECK;
 import static io.reactivelock.etcd.EtcdFixture.LEASE;
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.name;
-import static io.reactivelock.etcd.EtcdFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -108,7 +108,7 @@ class EtcdCostTest {
         assertThat(get(fixture.backend.tryAcquire(command(name, holder())))).isInstanceOf(Busy.class);
         time.advanceTimeBy(Duration.ofMillis(1));
 
-        await("the entry is deleted", () -> fixture.stored(name).isEmpty());
+        waitUntil("the entry is deleted", () -> fixture.stored(name).isEmpty());
         backend.close().block(PATIENCE);
     }
 
@@ -153,15 +153,15 @@ class EtcdCostTest {
         Disposable listening = backend.lossSignals().orElseThrow().losses().subscribe();
         get(backend.enqueue(command(name, holder), CHECK));
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
-        await("holder and waiter are watched", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 2);
+        waitUntil("holder and waiter are watched", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 2);
         get(backend.leave(name, waiter).thenReturn(true));
-        await("only the holder is watched", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 1);
+        waitUntil("only the holder is watched", () -> alone.metric("etcd_debugging_mvcc_watcher_total") == 1);
         cycle(backend);
 
         backend.close().block(PATIENCE);
         listening.dispose();
 
-        await("nothing is watched", () -> alone.metric("etcd_debugging_mvcc_watch_stream_total") == 0);
+        waitUntil("nothing is watched", () -> alone.metric("etcd_debugging_mvcc_watch_stream_total") == 0);
         assertThat(get(alone.backend.tryAcquire(command(name, holder())))).isInstanceOf(Busy.class);
         alone.endLease(name);
         assertThat(alone.metric("etcd_debugging_lease_granted_total") - granted)

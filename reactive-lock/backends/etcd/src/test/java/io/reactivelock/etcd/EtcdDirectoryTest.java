@@ -1,10 +1,10 @@
 package io.reactivelock.etcd;
 
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
-import static io.reactivelock.etcd.EtcdFixture.token;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -146,7 +146,7 @@ class EtcdDirectoryTest {
     void reportsTheRemainingTime() {
         get(client.tryAcquire(command(name, holder, 0)));
 
-        await("a shorter time", () -> hold().remaining().compareTo(LEASE) <= 0);
+        waitUntil("a shorter time", () -> hold().remaining().compareTo(LEASE) <= 0);
         revoke();
 
         assertThat(hold().remaining()).isEqualTo(LEASE.plusSeconds(1));

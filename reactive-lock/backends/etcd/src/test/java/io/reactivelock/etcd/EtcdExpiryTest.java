@@ -1,9 +1,9 @@
 package io.reactivelock.etcd;
 
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.etcd.EtcdFixture.name;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -72,6 +72,6 @@ class EtcdExpiryTest {
         get(backend.tryAcquire(new AcquireCommand(name, holder, LEASE, 0, 1)));
         calls.holdNext(1);
         time.advanceTimeBy(LEASE);
-        await("the entry is deleted", () -> fixture.stored(name).isEmpty());
+        waitUntil("the entry is deleted", () -> fixture.stored(name).isEmpty());
     }
 }

@@ -1,12 +1,12 @@
 package io.reactivelock.etcd;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.etcd.EtcdFixture.CHECK;
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.name;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -25,6 +25,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ClientCalls;
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -124,7 +125,7 @@ class EtcdFaultTest implements NetworkFaultContract {
         calls.holdNext(1);
 
         StepVerifier.create(cutOff.tryAcquire(command))
-                .then(() -> await(
+                .then(() -> waitUntil(
                         "the lock was granted",
                         () -> !fixture.stored(command.name()).isEmpty()))
                 .then(calls::loseReplies)
@@ -138,7 +139,7 @@ class EtcdFaultTest implements NetworkFaultContract {
         assertThat(calls.keepAlives).hasValue(0);
         assertThat(fixture.leaseSeconds(command.name())).isEqualTo(EtcdLease.seconds(command.leaseTime()));
         fixture.endLease(command.name());
-        await("the lock is free", () -> fixture.stored(command.name()).isEmpty());
+        waitUntil("the lock is free", () -> fixture.stored(command.name()).isEmpty());
     }
 
     @Test
@@ -315,15 +316,15 @@ class EtcdFaultTest implements NetworkFaultContract {
     @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
     void aCancelAtAnyMomentLeavesNoLock() {
         String name = name();
-        List<Holder> holders = Stream.generate(EtcdFixture::holder).limit(500).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(500).toList();
         Flux.fromIterable(holders)
                 .flatMap(
                         holder -> backend.enqueue(command(oneOf(name, holder), holder), CHECK)
                                 .takeUntilOther(Mono.delay(Duration.ofNanos(holder.low() & 0x7fffff))),
                         32)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
         // a cancelled request may still arrive after its leave, so the leaves are repeated
-        await("all entries are deleted", () -> {
+        waitUntil("all entries are deleted", () -> {
             Flux.fromIterable(holders)
                     .flatMap(holder -> backend.leave(oneOf(name, holder), holder), 32)
                     .blockLast(PATIENCE);

@@ -1,5 +1,7 @@
 package io.reactivelock.etcd;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
@@ -16,7 +18,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.testservers.EtcdServer;
 import java.io.IOException;
@@ -26,16 +27,9 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
-import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A backend, and a connection to inspect the stored keys. */
 final class EtcdFixture implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
-
     /** A waiter loses its place after a few such intervals, and most tests never repeat its attempt. */
     static final Duration CHECK = Duration.ofMinutes(1);
 
@@ -70,11 +64,6 @@ final class EtcdFixture implements AutoCloseable {
         return EtcdLockBackend.create(server.uri()).replyTimeout(PATIENCE);
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     /** A lock name that no other test uses. */
     static String name() {
         return "test:" + holder();
@@ -86,15 +75,6 @@ final class EtcdFixture implements AutoCloseable {
 
     static Renewal renewal(String name, Holder holder) {
         return new Renewal(name, holder, LEASE);
-    }
-
-    /** Returns the token of a grant. Any other result fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
     /** Returns the stored keys of a lock. */
@@ -157,16 +137,6 @@ final class EtcdFixture implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-    }
-
-    /** Polls until the condition holds. */
-    static void await(String description, BooleanSupplier condition) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(met -> met)
-                .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
-                .block();
     }
 
     @Override

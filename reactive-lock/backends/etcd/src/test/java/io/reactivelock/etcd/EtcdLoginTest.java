@@ -1,12 +1,12 @@
 package io.reactivelock.etcd;
 
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.renewal;
-import static io.reactivelock.etcd.EtcdFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -123,7 +123,7 @@ class EtcdLoginTest {
                 revision,
                 deleted -> deletions.incrementAndGet());
         get(backend.release(name, holder));
-        await("the deletion of " + name, () -> deletions.get() > 0);
+        waitUntil("the deletion of " + name, () -> deletions.get() > 0);
     }
 
     private void addRole() {

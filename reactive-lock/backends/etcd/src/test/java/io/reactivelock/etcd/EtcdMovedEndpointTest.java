@@ -1,11 +1,11 @@
 package io.reactivelock.etcd;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
-import static io.reactivelock.etcd.EtcdFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spi.AttemptResult.Granted;
@@ -72,7 +72,7 @@ class EtcdMovedEndpointTest implements MovedEndpointContract {
             EtcdLockBackend backend = EtcdLockBackend.create("http://" + endpoint.host() + ":" + endpoint.port());
             get(untilAnswered(backend.ping().thenReturn(true)));
             old.get(1).kill();
-            await("no leader", () -> first.metric("etcd_server_has_leader") == 0);
+            waitUntil("no leader", () -> first.metric("etcd_server_has_leader") == 0);
 
             endpoint.moveTo(next.host(), next.port());
 

@@ -1,10 +1,10 @@
 package io.reactivelock.etcd;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.etcd.EtcdFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.name;
 import static org.assertj.core.api.Assertions.assertThat;
 

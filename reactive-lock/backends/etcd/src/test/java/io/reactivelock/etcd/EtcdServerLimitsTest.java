@@ -1,11 +1,12 @@
 package io.reactivelock.etcd;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.etcd.EtcdFixture.CHECK;
 import static io.reactivelock.etcd.EtcdFixture.LEASE;
-import static io.reactivelock.etcd.EtcdFixture.await;
 import static io.reactivelock.etcd.EtcdFixture.command;
-import static io.reactivelock.etcd.EtcdFixture.get;
-import static io.reactivelock.etcd.EtcdFixture.holder;
 import static io.reactivelock.etcd.EtcdFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -53,7 +54,7 @@ class EtcdServerLimitsTest {
                 EtcdFixture fixture = new EtcdFixture(server)) {
             Holder holder = holder();
             get(fixture.backend.tryAcquire(command("a", holder)));
-            await("the server is full", () -> refuses(fixture));
+            waitUntil("the server is full", () -> refuses(fixture));
 
             assertFails(fixture.backend.tryAcquire(command("b", holder())), Kind.UNKNOWN);
             assertThat(get(fixture.backend.renew(List.of(renewal("a", holder))).single()))
@@ -78,8 +79,8 @@ class EtcdServerLimitsTest {
             EtcdLockBackend backend = fixture.backend.credentials("locks", "secret");
 
             assertWorks(backend);
-            CallCredentials root = new EtcdCredentials(
-                    new EtcdMembers(List.of(channel), EtcdFixture.PATIENCE, null), "root", "secret");
+            CallCredentials root =
+                    new EtcdCredentials(new EtcdMembers(List.of(channel), PATIENCE, null), "root", "secret");
             admin.withCallCredentials(root).authDisable(AuthDisableRequest.getDefaultInstance());
             admin.authEnable(AuthEnableRequest.getDefaultInstance());
             assertWorks(backend);
@@ -136,7 +137,7 @@ class EtcdServerLimitsTest {
                                     .trustManager(bundle.toTempCertChainPem())
                                     .build())
                     .build();
-            EtcdLockBackend backend = EtcdLockBackend.create(List.of(channel)).replyTimeout(EtcdFixture.PATIENCE);
+            EtcdLockBackend backend = EtcdLockBackend.create(List.of(channel)).replyTimeout(PATIENCE);
             assertWorks(backend);
             get(backend.close().thenReturn(true));
             channel.shutdownNow();
@@ -160,7 +161,7 @@ class EtcdServerLimitsTest {
     }
 
     private static void assertFails(Mono<?> call, Kind kind) {
-        assertThatThrownBy(() -> call.block(EtcdFixture.PATIENCE))
+        assertThatThrownBy(() -> call.block(PATIENCE))
                 .isInstanceOfSatisfying(
                         LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(kind));
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.etcd;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.etcd.jetcd.api.KVGrpc;
@@ -30,11 +31,11 @@ class KeepAliveTest {
     @Test
     @DisplayName("B1: a renewal by a deposed leader has an unknown outcome")
     void distrustsARenewalByADeposedLeader() throws IOException {
-        assertRenewed(7, 7).expectNext(Set.of(1L)).expectComplete().verify(Duration.ofMinutes(2));
+        assertRenewed(7, 7).expectNext(Set.of(1L)).expectComplete().verify(PATIENCE);
         assertRenewed(7, 8)
                 .expectErrorSatisfies(e -> assertThat(((LockBackendException) e).isOutcomeUnknown())
                         .isTrue())
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
     }
 
     private static StepVerifier.Step<Set<Long>> assertRenewed(long renewedIn, long confirmedIn) throws IOException {

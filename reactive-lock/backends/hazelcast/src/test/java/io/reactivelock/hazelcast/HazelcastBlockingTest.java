@@ -1,9 +1,9 @@
 package io.reactivelock.hazelcast;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.hazelcast.HazelcastFixture.LEASE;
 import static io.reactivelock.hazelcast.HazelcastFixture.command;
-import static io.reactivelock.hazelcast.HazelcastFixture.get;
-import static io.reactivelock.hazelcast.HazelcastFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.hazelcast.core.HazelcastInstance;

@@ -1,14 +1,15 @@
 package io.reactivelock.hazelcast;
 
-import static io.reactivelock.hazelcast.HazelcastFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.hazelcast.HazelcastFixture.command;
-import static io.reactivelock.hazelcast.HazelcastFixture.get;
-import static io.reactivelock.hazelcast.HazelcastFixture.holder;
 import static io.reactivelock.hazelcast.HazelcastFixture.name;
-import static io.reactivelock.hazelcast.HazelcastFixture.token;
 import static io.reactivelock.hazelcast.HazelcastFixture.untilAnswered;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.record.LockRecord;
 import io.reactivelock.record.RecordLockBackend;
@@ -114,7 +115,7 @@ class HazelcastFaultTest implements KilledClientContract {
         get(untilAnswered(backend.ping().thenReturn(true)));
         proxy.swallowReplies();
         Mono<Long> acquire = untilAnswered(backend.tryAcquire(command(name, holder)))
-                .map(HazelcastFixture::token)
+                .map(Grants::token)
                 .cache();
         acquire.subscribe();
         proxy.heal();
@@ -150,8 +151,7 @@ class HazelcastFaultTest implements KilledClientContract {
     @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")
     void aCancelAtAnyMomentLeavesNoLock() {
         String name = name();
-        List<Holder> holders =
-                Stream.generate(HazelcastFixture::holder).limit(300).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(300).toList();
         Flux.fromIterable(holders)
                 .flatMap(
                         holder -> backend.tryAcquire(command(name, holder))

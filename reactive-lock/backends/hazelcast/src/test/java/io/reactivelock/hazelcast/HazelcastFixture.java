@@ -1,19 +1,18 @@
 package io.reactivelock.hazelcast;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.hazelcast.core.HazelcastInstance;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /** Creates backends, holders and commands for the tests. */
 final class HazelcastFixture {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofSeconds(30);
 
     private HazelcastFixture() {}
@@ -27,11 +26,6 @@ final class HazelcastFixture {
         return new HazelcastRecordStore(hazelcast, PATIENCE);
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     /** A lock name that no other test uses. */
     static String name() {
         return "test:" + holder();
@@ -39,15 +33,6 @@ final class HazelcastFixture {
 
     static AcquireCommand command(String name, Holder holder) {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
-    }
-
-    /** Returns the token of a grant. Any other result fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
     /** Repeats the call with the same holder after a transient failure or a long silence, as the client does. */

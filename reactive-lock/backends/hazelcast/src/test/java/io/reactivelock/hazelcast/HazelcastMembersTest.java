@@ -1,11 +1,11 @@
 package io.reactivelock.hazelcast;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.hazelcast.HazelcastFixture.LEASE;
 import static io.reactivelock.hazelcast.HazelcastFixture.command;
-import static io.reactivelock.hazelcast.HazelcastFixture.get;
-import static io.reactivelock.hazelcast.HazelcastFixture.holder;
 import static io.reactivelock.hazelcast.HazelcastFixture.name;
-import static io.reactivelock.hazelcast.HazelcastFixture.token;
 import static io.reactivelock.hazelcast.HazelcastFixture.untilAnswered;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

@@ -1,5 +1,7 @@
 package io.reactivelock.hazelcast;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.hazelcast.core.HazelcastInstance;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.HazelcastCluster;
@@ -37,7 +39,7 @@ class HazelcastRecoveryTest implements LostReplyContract, RestartContract, Overl
 
     @AfterEach
     void close() {
-        Mono.when(backend.close(), direct.close()).block(HazelcastFixture.PATIENCE);
+        Mono.when(backend.close(), direct.close()).block(PATIENCE);
         clients.forEach(HazelcastInstance::shutdown);
         proxy.close();
     }

@@ -1,5 +1,7 @@
 package io.reactivelock.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.LockedTablesContract;
 import io.reactivelock.testservers.LostReplyContract;
@@ -32,7 +34,7 @@ abstract class Faults
         proxy = TcpProxy.to(store.host, store.port);
         backend = store.backend(proxy);
         direct = store.backend();
-        backend.connect().block(Store.PATIENCE);
+        backend.connect().block(PATIENCE);
     }
 
     @AfterEach
@@ -69,7 +71,7 @@ abstract class Faults
 
     @Override
     public LockBackend backendOnSmallPool(Duration claimTime) {
-        return store.backend().claimTime(claimTime).replyTimeout(Store.PATIENCE.multipliedBy(2));
+        return store.backend().claimTime(claimTime).replyTimeout(PATIENCE.multipliedBy(2));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.ConnectionFactories;
@@ -47,19 +48,19 @@ class JdbcMariaDbTest extends AllContracts {
 
     private static void grantsTheStoredToken(JdbcLockBackend backend, Store store) {
         AcquireCommand command = command("a");
-        Granted grant = (Granted)
-                backend.tryAcquire(command).blockOptional(Store.PATIENCE).orElseThrow();
+        Granted grant =
+                (Granted) backend.tryAcquire(command).blockOptional(PATIENCE).orElseThrow();
 
         assertThat(store.query("SELECT token FROM reactive_lock")).isEqualTo(Long.toString(grant.token()));
-        assertThat(backend.release("a", command.holder()).block(Store.PATIENCE)).isTrue();
+        assertThat(backend.release("a", command.holder()).block(PATIENCE)).isTrue();
     }
 
     @Test
     void sharesItsLocksWithAClientOnR2dbc() {
         MySqlLockBackend reactive = MySqlLockBackend.create(ConnectionFactories.get(database.r2dbcMariadbUrl()))
-                .replyTimeout(Store.PATIENCE);
+                .replyTimeout(PATIENCE);
 
         acquiresRenewsAndReleases(reactive);
-        reactive.close().block(Store.PATIENCE);
+        reactive.close().block(PATIENCE);
     }
 }

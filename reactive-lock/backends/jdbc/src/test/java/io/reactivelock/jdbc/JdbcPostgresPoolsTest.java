@@ -1,6 +1,6 @@
 package io.reactivelock.jdbc;
 
-import static io.reactivelock.jdbc.Store.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.testservers.PostgresServer;

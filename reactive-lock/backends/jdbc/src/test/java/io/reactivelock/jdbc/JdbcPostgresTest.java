@@ -1,6 +1,6 @@
 package io.reactivelock.jdbc;
 
-import static io.reactivelock.jdbc.Store.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

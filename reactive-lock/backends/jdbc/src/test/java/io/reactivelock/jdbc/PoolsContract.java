@@ -1,6 +1,7 @@
 package io.reactivelock.jdbc;
 
-import static io.reactivelock.jdbc.Store.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,7 +23,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -71,7 +71,7 @@ abstract class PoolsContract {
             backend.createSchema().block(PATIENCE);
             handOverAndClose(backend);
 
-            await(pool::hasAllBack);
+            waitUntil(pool::hasAllBack);
             assertThat(describe(sessions)).isEqualTo(before);
         }
     }
@@ -103,7 +103,7 @@ abstract class PoolsContract {
 
             handOverAndClose(withoutEvictions(store.backend(pool.dataSource())));
 
-            await(pool::hasAllBack);
+            waitUntil(pool::hasAllBack);
             assertThat(ask(sessions.get(1))).isEqualTo(before);
         }
     }
@@ -135,7 +135,7 @@ abstract class PoolsContract {
             JdbcLockBackend backend = store.backend(pool);
             backend.createSchema().block(PATIENCE);
             handOverAndClose(backend);
-            await(() -> pool.getActive() == 0);
+            waitUntil(() -> pool.getActive() == 0);
 
             List<Connection> idle = new ArrayList<>();
             while (pool.getIdle() > 0) {
@@ -197,9 +197,9 @@ abstract class PoolsContract {
 
             backend.ping().block(PATIENCE);
 
-            await(() -> pool.lent() == 2);
+            waitUntil(() -> pool.lent() == 2);
             backend.close().block(PATIENCE);
-            await(pool::hasAllBack);
+            waitUntil(pool::hasAllBack);
         }
     }
 
@@ -255,12 +255,5 @@ abstract class PoolsContract {
             rows.next();
             return rows.getString(1);
         }
-    }
-
-    private static void await(BooleanSupplier condition) {
-        Flux.interval(Duration.ofMillis(10))
-                .onBackpressureDrop()
-                .filter(tick -> condition.getAsBoolean())
-                .blockFirst(PATIENCE);
     }
 }

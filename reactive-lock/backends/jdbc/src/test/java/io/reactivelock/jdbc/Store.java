@@ -1,5 +1,7 @@
 package io.reactivelock.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.PostgresServer;
@@ -19,8 +21,6 @@ import reactor.core.publisher.Flux;
 
 /** A schema with the tables of the locks. Closes the pools and backends that it creates. */
 final class Store implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
-
     final String host;
     final int port;
     private final BiFunction<String, Integer, String> url;

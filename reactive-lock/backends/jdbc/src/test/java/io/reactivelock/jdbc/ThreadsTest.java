@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.Executor;
@@ -13,7 +14,7 @@ class ThreadsTest {
         };
 
         assertThat(Threads.runAlone(atLimit, () -> true).toFuture())
-                .failsWithin(Store.PATIENCE)
+                .failsWithin(PATIENCE)
                 .withThrowableThat()
                 .withCauseInstanceOf(JdbcFailure.class)
                 .withMessageContaining("unable to create native thread");

@@ -1,9 +1,9 @@
 package io.reactivelock.kubernetes;
 
-import static io.reactivelock.kubernetes.TestNamespace.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.kubernetes.TestNamespace.attempt;
-import static io.reactivelock.kubernetes.TestNamespace.await;
-import static io.reactivelock.kubernetes.TestNamespace.get;
 import static io.reactivelock.kubernetes.TestNamespace.granted;
 import static io.reactivelock.kubernetes.TestNamespace.manifest;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
@@ -108,7 +108,7 @@ class AccessTest {
             Connections account = namespace.connections();
 
             assertThat(deployment.getObject("spec").getInt("replicas")).isEqualTo(3);
-            await(() -> get(account.exchange("", "GET", namespace.leases() + "/billing", null))
+            waitUntil(() -> get(account.exchange("", "GET", namespace.leases() + "/billing", null))
                     .headers()
                     .allValues("X-Kubernetes-PF-FlowSchema-UID")
                     .contains(uid));

@@ -1,6 +1,6 @@
 package io.reactivelock.kubernetes;
 
-import static io.reactivelock.kubernetes.TestNamespace.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScriptOutputType;

@@ -1,8 +1,8 @@
 package io.reactivelock.kubernetes;
 
-import static io.reactivelock.kubernetes.TestNamespace.PATIENCE;
-import static io.reactivelock.kubernetes.TestNamespace.await;
-import static io.reactivelock.kubernetes.TestNamespace.get;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -135,7 +135,7 @@ class ClientGoTest {
         Manager second = startManager();
         pass(THEIR_LEASE.plus(OUR_LEASE));
         get(first.release());
-        await(second::hasLed);
+        waitUntil(second::hasLed);
         assertThat(get(LeaderElection.create(locks, "pod-1").leader(request(OUR_LEASE)))
                         .instance())
                 .isEqualTo(namespace.spec(NAME).getString("holderIdentity"));
@@ -148,7 +148,7 @@ class ClientGoTest {
         theirNetwork.heal();
         Manager fourth = startManager();
         cutOff(ourNetwork);
-        await(fourth::hasLed);
+        waitUntil(fourth::hasLed);
         assertThat(third.isValid()).isFalse();
 
         ourNetwork.heal();
@@ -173,7 +173,7 @@ class ClientGoTest {
 
         namespace.delete(NAME);
 
-        await(() -> overlaps.get() > 0);
+        waitUntil(() -> overlaps.get() > 0);
         locks.close().block(PATIENCE);
     }
 
@@ -247,7 +247,7 @@ class ClientGoTest {
         Manager manager = new Manager(builder.start(), log);
         managers.add(manager);
         Orphans.prevent(manager.process.toHandle());
-        await(() -> manager.logs("attempting to acquire"));
+        waitUntil(() -> manager.logs("attempting to acquire"));
         return manager;
     }
 

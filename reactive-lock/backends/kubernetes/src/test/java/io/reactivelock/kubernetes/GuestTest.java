@@ -1,10 +1,10 @@
 package io.reactivelock.kubernetes;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.kubernetes.TestNamespace.LEASE;
-import static io.reactivelock.kubernetes.TestNamespace.PATIENCE;
 import static io.reactivelock.kubernetes.TestNamespace.attempt;
-import static io.reactivelock.kubernetes.TestNamespace.await;
-import static io.reactivelock.kubernetes.TestNamespace.get;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -16,6 +16,7 @@ import com.sun.net.httpserver.HttpServer;
 import io.reactivelock.ChangesJvm;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.LogCapture;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
@@ -34,6 +35,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,14 +43,13 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.scheduler.VirtualTimeScheduler;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** The conduct towards a server in trouble, which a scripted server plays: the test answers each request. */
 @ChangesJvm("Reactor's loggers")
 class GuestTest {
-    private final TestLogger log = new TestLogger();
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     private final BlockingQueue<HttpExchange> requests = new LinkedBlockingQueue<>();
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final HttpServer server;
@@ -56,8 +57,6 @@ class GuestTest {
     private final LeaseApi api;
 
     GuestTest() throws IOException {
-        Logger others = Loggers.getLogger("others");
-        Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") ? log : others);
         server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", requests::add);
         server.start();
@@ -75,7 +74,7 @@ class GuestTest {
     void waitsForRetryAfterAndLetsRenewalsPass() throws Exception {
         Mono<Boolean> throttled = started(api.get("throttled").hasElement());
         reply(next("throttled"), 429, "7", "Too many requests");
-        await(() -> time.getScheduledTaskCount() == 1);
+        waitUntil(() -> time.getScheduledTaskCount() == 1);
 
         time.advanceTimeBy(Duration.ofMillis(6_999));
         Mono<Boolean> renewal =

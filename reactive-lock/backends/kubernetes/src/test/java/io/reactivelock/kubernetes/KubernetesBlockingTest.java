@@ -1,8 +1,8 @@
 package io.reactivelock.kubernetes;
 
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.kubernetes.TestNamespace.LEASE;
 import static io.reactivelock.kubernetes.TestNamespace.attempt;
-import static io.reactivelock.kubernetes.TestNamespace.get;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 

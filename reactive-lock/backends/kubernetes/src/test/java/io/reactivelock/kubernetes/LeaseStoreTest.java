@@ -1,10 +1,10 @@
 package io.reactivelock.kubernetes;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.kubernetes.TestNamespace.LEASE;
-import static io.reactivelock.kubernetes.TestNamespace.PATIENCE;
 import static io.reactivelock.kubernetes.TestNamespace.attempt;
-import static io.reactivelock.kubernetes.TestNamespace.await;
-import static io.reactivelock.kubernetes.TestNamespace.get;
 import static io.reactivelock.kubernetes.TestNamespace.granted;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -140,7 +140,7 @@ class LeaseStoreTest implements RecordStoreContract {
 
         granted(namespace.backend(), NAME, holder);
 
-        await(() -> namespace.leaseNames().size() == 2);
+        waitUntil(() -> namespace.leaseNames().size() == 2);
         assertThat(namespace.leaseNames()).containsExactlyInAnyOrder("held", NAME);
     }
 
@@ -294,12 +294,13 @@ class LeaseStoreTest implements RecordStoreContract {
         try {
             get(LockedJob.create(locks, report, "pod-3").skipIfHeld(lease -> Mono.just("done")));
 
-            await(() ->
+            waitUntil(() ->
                     get(LeaderElection.create(locks, "pod-4").leader(request).hasElement()));
             assertThat(get(LeaderElection.create(locks, "pod-4").leader(request))
                             .instance())
                     .isEqualTo("pod-3");
-            await(() -> get(LockedJob.create(locks, report, "pod-4").lastRun().hasElement()));
+            waitUntil(
+                    () -> get(LockedJob.create(locks, report, "pod-4").lastRun().hasElement()));
             assertThat(get(LockedJob.create(locks, report, "pod-4").lastRun()).instance())
                     .isEqualTo("pod-3");
         } finally {

@@ -1,5 +1,8 @@
 package io.reactivelock.kubernetes;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.grack.nanojson.JsonObject;
@@ -17,10 +20,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
@@ -28,7 +29,6 @@ import reactor.core.scheduler.Schedulers;
 
 /** A namespace with the service account and the Role of the manual. Its backends have exactly these rights. */
 final class TestNamespace implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofMinutes(10);
 
     private static final Path PAGE = Path.of("../../../docs/stores/kubernetes.md");
@@ -63,7 +63,7 @@ final class TestNamespace implements AutoCloseable {
                   user: system:serviceaccount:%s:billing
                   resourceAttributes: {namespace: %s, group: coordination.k8s.io, resource: leases, verb: %s}
                 """.formatted(name, name, verbs.replaceFirst(",.*", ""));
-        await(() -> create("/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
+        waitUntil(() -> create("/apis/authorization.k8s.io/v1/subjectaccessreviews", review)
                 .getObject("status")
                 .getBoolean("allowed"));
     }
@@ -158,22 +158,6 @@ final class TestNamespace implements AutoCloseable {
     static long granted(LockBackend backend, String name, Holder holder) {
         return get(attempt(backend, name, holder).cast(AttemptResult.Granted.class))
                 .token();
-    }
-
-    static <T> T get(Mono<T> value) {
-        return Objects.requireNonNull(value.block(PATIENCE));
-    }
-
-    static void await(BooleanSupplier condition) {
-        await(condition, PATIENCE);
-    }
-
-    static void await(BooleanSupplier condition, Duration limit) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(met -> met)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(20)))
-                .block(limit);
     }
 
     @Override

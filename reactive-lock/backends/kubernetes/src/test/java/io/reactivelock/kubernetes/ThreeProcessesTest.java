@@ -1,7 +1,8 @@
 package io.reactivelock.kubernetes;
 
-import static io.reactivelock.kubernetes.TestNamespace.await;
-import static io.reactivelock.kubernetes.TestNamespace.get;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.polling;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -78,7 +79,7 @@ class ThreeProcessesTest {
             processes.add(start(i, guarded));
         }
         processes.forEach(this::awaitStart);
-        await(() -> !writes().isEmpty());
+        waitUntil(() -> !writes().isEmpty());
         for (int round = 0; round < ROUNDS; round++) {
             stopLeaderForATerm();
 
@@ -155,7 +156,7 @@ class ThreeProcessesTest {
     /** Keeps the start of a JVM out of the wait for a leader. */
     private void awaitStart(Process candidate) {
         String started = Candidate.startedKey(key, candidate.toHandle());
-        await(() -> !candidate.isAlive() || redis.exists(started) == 1, Candidate.LONGEST_START);
+        polling().atMost(Candidate.LONGEST_START).until(() -> !candidate.isAlive() || redis.exists(started) == 1);
         assertThat(candidate.isAlive()).as("the candidate is running").isTrue();
     }
 
@@ -171,7 +172,7 @@ class ThreeProcessesTest {
 
     /** Waits for several writes with a higher token, so that a late write of the former leader has some to undo. */
     private void awaitSuccessor(Write former) {
-        await(() ->
+        waitUntil(() ->
                 writes().stream().filter(write -> write.token > former.token).count() >= 5);
     }
 

@@ -1,9 +1,9 @@
 package io.reactivelock.mongodb;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.mongodb.MongoFixture.LEASE;
 import static io.reactivelock.mongodb.MongoFixture.command;
-import static io.reactivelock.mongodb.MongoFixture.get;
-import static io.reactivelock.mongodb.MongoFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.BlockingCanary;

@@ -1,12 +1,13 @@
 package io.reactivelock.mongodb;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.mongodb.MongoFixture.LEASE;
-import static io.reactivelock.mongodb.MongoFixture.PATIENCE;
 import static io.reactivelock.mongodb.MongoFixture.command;
-import static io.reactivelock.mongodb.MongoFixture.holder;
 import static io.reactivelock.mongodb.MongoFixture.name;
-import static io.reactivelock.mongodb.MongoFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -138,7 +139,7 @@ class MongoFailoverTest implements MovedEndpointContract {
 
     /** Retries, because elections take time on a busy machine. */
     private static <T> T answer(Mono<T> call) {
-        return MongoFixture.get(untilAnswered(call));
+        return get(untilAnswered(call));
     }
 
     @Test

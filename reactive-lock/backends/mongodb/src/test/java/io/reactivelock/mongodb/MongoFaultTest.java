@@ -1,17 +1,18 @@
 package io.reactivelock.mongodb;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.mongodb.MongoFixture.LEASE;
-import static io.reactivelock.mongodb.MongoFixture.PATIENCE;
 import static io.reactivelock.mongodb.MongoFixture.command;
-import static io.reactivelock.mongodb.MongoFixture.get;
-import static io.reactivelock.mongodb.MongoFixture.holder;
 import static io.reactivelock.mongodb.MongoFixture.name;
-import static io.reactivelock.mongodb.MongoFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.mongodb.ConnectionString;
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -223,7 +224,7 @@ class MongoFaultTest implements KilledClientContract {
     @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
     void aCancelAtAnyMomentLeavesNoLock() {
         String name = name();
-        List<Holder> holders = Stream.generate(MongoFixture::holder).limit(300).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(300).toList();
         Flux.fromIterable(holders)
                 .flatMap(
                         holder -> backend.tryAcquire(command(name, holder))

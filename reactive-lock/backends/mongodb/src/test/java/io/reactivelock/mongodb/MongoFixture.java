@@ -1,23 +1,23 @@
 package io.reactivelock.mongodb;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+
 import com.mongodb.client.model.Filters;
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.testservers.MongoServer;
 import java.time.Duration;
-import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
 import org.bson.Document;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** A backend, and a client to inspect the stored documents. */
 final class MongoFixture implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofMinutes(10);
 
     final MongoServer server = MongoServer.shared();
@@ -34,11 +34,6 @@ final class MongoFixture implements AutoCloseable {
         return MongoLockBackend.create(address + (address.contains("?") ? "&" : "?") + limits);
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     /** A lock name that no other test uses. */
     static String name() {
         return "test:" + holder();
@@ -46,15 +41,6 @@ final class MongoFixture implements AutoCloseable {
 
     static AcquireCommand command(String name, Holder holder) {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
-    }
-
-    /** Returns the token of a grant. Any other result fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
     @Nullable

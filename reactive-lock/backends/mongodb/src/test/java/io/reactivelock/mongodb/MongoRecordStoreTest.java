@@ -1,6 +1,9 @@
 package io.reactivelock.mongodb;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.mongodb.ConnectionString;
@@ -32,7 +35,7 @@ import org.bson.BsonDocument;
 import org.bson.BsonString;
 import org.bson.BsonTimestamp;
 import org.bson.Document;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -44,6 +47,8 @@ class MongoRecordStoreTest implements RecordStoreContract {
     private static final BsonString MAJORITY = new BsonString("majority");
 
     private final Map<String, BsonDocument> commands = new ConcurrentHashMap<>();
+
+    @AutoClose
     private final MongoClient client = MongoClients.create(MongoClientSettings.builder()
             .applyConnectionString(new ConnectionString(MongoServer.shared().connectionString()))
             .writeConcern(WriteConcern.W1)
@@ -55,17 +60,13 @@ class MongoRecordStoreTest implements RecordStoreContract {
                 }
             })
             .build());
+
     private final RecordStore store =
             new MongoRecordStore(client.getDatabase("reactive_lock").getCollection("records"));
 
     @Override
     public RecordStore store() {
         return store;
-    }
-
-    @AfterEach
-    void close() {
-        client.close();
     }
 
     @Test
@@ -82,9 +83,8 @@ class MongoRecordStoreTest implements RecordStoreContract {
     void givesOperationsATimeLimit() {
         MongoLockBackend backend =
                 MongoLockBackend.create(client.getDatabase("reactive_lock").getCollection("records"));
-        MongoFixture.get(
-                untilAnswered(backend.tryAcquire(MongoFixture.command(MongoFixture.name(), MongoFixture.holder()))));
-        backend.close().block(MongoFixture.PATIENCE);
+        get(untilAnswered(backend.tryAcquire(MongoFixture.command(MongoFixture.name(), holder()))));
+        backend.close().block(PATIENCE);
         assertThat(commands.get("insert")).containsKey("maxTimeMS");
     }
 
@@ -99,23 +99,23 @@ class MongoRecordStoreTest implements RecordStoreContract {
         documents.add(new Document("_id", prefix + "foreign"));
         documents.add(freeRecord(prefix + "last"));
         documents.add(new Document("_id", new Document("note", prefix)));
-        MongoFixture.get(Mono.from(client.getDatabase("reactive_lock")
+        get(Mono.from(client.getDatabase("reactive_lock")
                 .getCollection("records")
                 .withWriteConcern(WriteConcern.MAJORITY)
                 .insertMany(documents)));
         RecordListing listing = store.listing().orElseThrow();
 
-        RecordListing.Page first = MongoFixture.get(untilAnswered(listing.list(prefix, null)));
+        RecordListing.Page first = get(untilAnswered(listing.list(prefix, null)));
         assertThat(first.records()).hasSize(MongoRecordListing.RECORDS_PER_STEP - 1);
         assertThat(sent("find", "filter")).containsOnlyKeys("_id");
         assertThat(sent("find", "readConcern")).containsEntry("level", MAJORITY);
         assertThat(commands).doesNotContainKey("getMore");
 
-        RecordListing.Page second = MongoFixture.get(untilAnswered(listing.list(prefix, first.next())));
+        RecordListing.Page second = get(untilAnswered(listing.list(prefix, first.next())));
         assertThat(second.records()).containsOnlyKeys(prefix + "last");
         assertThat(second.next()).isNull();
         // The greatest character: only the ids of notes follow in the index.
-        assertThat(MongoFixture.get(untilAnswered(listing.list(Character.toString(Character.MAX_CODE_POINT), null)))
+        assertThat(get(untilAnswered(listing.list(Character.toString(Character.MAX_CODE_POINT), null)))
                         .records())
                 .isEmpty();
     }
@@ -127,21 +127,21 @@ class MongoRecordStoreTest implements RecordStoreContract {
         MongoCollection<Document> records =
                 MongoRecordStore.ofMajority(client.getDatabase("reactive_lock").getCollection("records"));
         Document old = freeRecord(name);
-        MongoFixture.get(Mono.from(records.insertOne(old)));
-        LockRecord record = MongoFixture.get(store.read(name));
-        assertThat(MongoFixture.get(store.age(name, record).hasElement())).isFalse();
-        assertThat(MongoFixture.get(store.age(name, record)).byServer()).isLessThan(Duration.ofHours(1));
+        get(Mono.from(records.insertOne(old)));
+        LockRecord record = get(store.read(name));
+        assertThat(get(store.age(name, record).hasElement())).isFalse();
+        assertThat(get(store.age(name, record)).byServer()).isLessThan(Duration.ofHours(1));
 
-        MongoFixture.get(Mono.from(records.replaceOne(
+        get(Mono.from(records.replaceOne(
                 new Document("_id", name),
                 old.append("writtenAt", new BsonTimestamp(1, 1)).append("sentAt", Long.MAX_VALUE))));
-        RecordAge disputed = MongoFixture.get(store.age(name, record));
+        RecordAge disputed = get(store.age(name, record));
         assertThat(disputed.byServer()).isGreaterThan(Duration.ofDays(1));
         assertThat(disputed.byClients()).isNegative();
         LockRecord next = new LockRecord(3, null, 1, 1, 1, null);
-        assertThat(MongoFixture.get(store.replace(name, record, next))).isTrue();
-        assertThat(MongoFixture.get(store.age(name, record))).isEqualTo(RecordAge.ZERO);
-        assertThat(MongoFixture.get(store.age(name, next)).byServer()).isLessThan(Duration.ofHours(1));
+        assertThat(get(store.replace(name, record, next))).isTrue();
+        assertThat(get(store.age(name, record))).isEqualTo(RecordAge.ZERO);
+        assertThat(get(store.age(name, next)).byServer()).isLessThan(Duration.ofHours(1));
     }
 
     @Test
@@ -150,16 +150,16 @@ class MongoRecordStoreTest implements RecordStoreContract {
         String name = MongoFixture.name();
         MongoCollection<Document> records =
                 MongoRecordStore.ofMajority(client.getDatabase("reactive_lock").getCollection("records"));
-        MongoFixture.get(store.create(name, new LockRecord(1, new Holder(1, 1), 1, 1, 600_000, null)));
+        get(store.create(name, new LockRecord(1, new Holder(1, 1), 1, 1, 600_000, null)));
         Document longAgo = new Document("writtenAt", new BsonTimestamp(1, 1)).append("sentAt", 1L);
-        MongoFixture.get(Mono.from(records.updateOne(new Document("_id", name), new Document("$set", longAgo))));
+        get(Mono.from(records.updateOne(new Document("_id", name), new Document("$set", longAgo))));
         AcquireCommand command = new AcquireCommand(name, new Holder(2, 2), Duration.ofMinutes(10), 0, 1);
         MongoLockBackend trusting = MongoLockBackend.create(records);
         MongoLockBackend wary = MongoLockBackend.create(records).trustRecordAge(false);
 
-        assertThat(MongoFixture.get(wary.tryAcquire(command).delayUntil(result -> wary.close())))
+        assertThat(get(wary.tryAcquire(command).delayUntil(result -> wary.close())))
                 .isInstanceOf(AttemptResult.Busy.class);
-        assertThat(MongoFixture.get(trusting.tryAcquire(command).delayUntil(result -> trusting.close())))
+        assertThat(get(trusting.tryAcquire(command).delayUntil(result -> trusting.close())))
                 .isInstanceOf(AttemptResult.Granted.class);
     }
 

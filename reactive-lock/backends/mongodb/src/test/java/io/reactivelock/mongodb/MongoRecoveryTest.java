@@ -1,6 +1,6 @@
 package io.reactivelock.mongodb;
 
-import static io.reactivelock.mongodb.MongoFixture.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 
 import com.mongodb.reactivestreams.client.MongoClient;
 import com.mongodb.reactivestreams.client.MongoClients;

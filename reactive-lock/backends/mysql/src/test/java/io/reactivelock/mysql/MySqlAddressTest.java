@@ -1,5 +1,6 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatRuntimeException;
 
@@ -44,7 +45,7 @@ class MySqlAddressTest {
 
             assertThat(own.kill("QUERY")).doesNotMatch(INTERCEPTED);
             database.execute(own.kill("CONNECTION"));
-            MySqlFixture.await(
+            waitUntil(
                     "the session has ended",
                     () -> database.execute("SELECT id FROM information_schema.processlist WHERE id = " + own.session())
                             .isEmpty());

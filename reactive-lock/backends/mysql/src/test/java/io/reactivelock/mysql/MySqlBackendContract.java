@@ -1,6 +1,6 @@
 package io.reactivelock.mysql;
 
-import static io.reactivelock.mysql.MySqlFixture.holder;
+import static io.reactivelock.Grants.holder;
 import static io.reactivelock.mysql.MySqlFixture.literal;
 
 import io.reactivelock.spi.LockBackend;

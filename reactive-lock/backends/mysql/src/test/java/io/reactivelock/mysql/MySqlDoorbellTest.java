@@ -1,17 +1,18 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
-import static io.reactivelock.mysql.MySqlFixture.await;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -27,7 +28,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,12 +49,8 @@ class MySqlDoorbellTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
+    @AutoClose
     private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     @DisplayName("F3: a ring ends the sleep, so the waiters of a listening client never poll")
@@ -67,7 +64,7 @@ class MySqlDoorbellTest {
     void pollsWithoutTheRight() {
         MySqlLockBackend other = fixture.backendOn(MYSQL.server().newUser(fixture.database, "ALL"));
 
-        await("waiters poll", () -> checkIntervalsDuringHandOffs(other, 1).contains(Duration.ofMillis(125)));
+        waitUntil("waiters poll", () -> checkIntervalsDuringHandOffs(other, 1).contains(Duration.ofMillis(125)));
     }
 
     /** Hands locks to the waiters of a sleeping listener, and returns their check intervals. */
@@ -94,7 +91,7 @@ class MySqlDoorbellTest {
 
     private void awaitSleep() {
         MySqlDatabase root = MYSQL.server().rootIn(fixture.database);
-        await("the listener sleeps", () -> !root.execute(SLEEPING).isEmpty());
+        waitUntil("the listener sleeps", () -> !root.execute(SLEEPING).isEmpty());
     }
 
     @ParameterizedTest
@@ -111,7 +108,7 @@ class MySqlDoorbellTest {
             own.enqueue("a", holder());
             String state = mariaDb ? "MASTER_GTID_WAIT" : "User sleep";
 
-            await(
+            waitUntil(
                     "the listener waits in " + state,
                     () -> !root.execute(SLEEPING + " AND state LIKE '%" + state + "%'")
                             .isEmpty());
@@ -122,7 +119,7 @@ class MySqlDoorbellTest {
     @Test
     @DisplayName("H18: a storm of rings loses no signal, repeats none, and fails no other statement")
     void survivesAStorm() {
-        List<Holder> waiters = Stream.generate(MySqlFixture::holder).limit(200).toList();
+        List<Holder> waiters = Stream.generate(Grants::holder).limit(200).toList();
         List<Holder> handed = new CopyOnWriteArrayList<>();
         Disposable listening = fixture.backend
                 .signals()
@@ -132,10 +129,10 @@ class MySqlDoorbellTest {
 
         Flux.fromIterable(waiters).flatMap(this::handOffTo, 16).blockLast(PATIENCE);
 
-        await(
+        waitUntil(
                 "all signals are deleted",
                 () -> fixture.query("SELECT id FROM reactive_lock_signal").isEmpty());
-        await("all signals have arrived", () -> handed.size() >= waiters.size());
+        waitUntil("all signals have arrived", () -> handed.size() >= waiters.size());
         listening.dispose();
         assertThat(handed).containsExactlyInAnyOrderElementsOf(waiters);
     }
@@ -216,7 +213,7 @@ class MySqlDoorbellTest {
 
         backend.close().block(PATIENCE);
 
-        await("the session has ended", () -> fixture.query(free).equals("1"));
+        waitUntil("the session has ended", () -> fixture.query(free).equals("1"));
         fails(backend.signals(), Kind.PERMANENT, "the backend is closed");
     }
 }

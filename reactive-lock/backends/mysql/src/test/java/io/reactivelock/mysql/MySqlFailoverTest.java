@@ -1,16 +1,16 @@
 package io.reactivelock.mysql;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.LEASE;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
-import static io.reactivelock.mysql.MySqlFixture.await;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
-import static io.reactivelock.mysql.MySqlFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -91,7 +91,7 @@ class MySqlFailoverTest implements MovedEndpointContract {
             LockClient client = LockClient.create(fixture.otherBackend());
             CompletableFuture<Lease> waiter =
                     client.acquire(LockRequest.of("a").waitTime(LEASE)).toFuture();
-            await(
+            waitUntil(
                     "the waiter is queued",
                     () -> !fixture.query("SELECT place FROM reactive_lock_waiter")
                             .isEmpty());

@@ -1,18 +1,19 @@
 package io.reactivelock.mysql;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
-import static io.reactivelock.mysql.MySqlFixture.await;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
 import io.r2dbc.spi.ConnectionFactories;
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -62,7 +63,7 @@ class MySqlFaultTest implements NetworkFaultContract {
                 fixture) {
             proxy.heal();
             backend.close().block(PATIENCE);
-            await(
+            waitUntil(
                     "each connection is back",
                     () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
         }
@@ -104,7 +105,7 @@ class MySqlFaultTest implements NetworkFaultContract {
                 Kind.UNKNOWN,
                 "no reply from MySQL within 1s");
 
-        await(
+        waitUntil(
                 "the lock was granted",
                 () -> !fixture.query("SELECT token FROM reactive_lock").isEmpty());
         assertThat(get(untilAnswered(patient.tryAcquire(command("a", holder())))))
@@ -114,8 +115,7 @@ class MySqlFaultTest implements NetworkFaultContract {
     @Test
     @DisplayName("A3, G7: attempts that are cancelled at any moment break no connection, and leave no lock")
     void aCancelAtAnyMomentLeavesNoLock() {
-        List<Holder> holders =
-                Stream.generate(MySqlFixture::holder).limit(2_000).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(2_000).toList();
         Flux.fromIterable(holders)
                 .flatMap(
                         holder -> backend.enqueue(command(name(holder), holder), CHECK)
@@ -123,7 +123,7 @@ class MySqlFaultTest implements NetworkFaultContract {
                         32)
                 .blockLast(PATIENCE);
         // the client also awaits an attempt before it compensates
-        await("no call is in flight", () -> {
+        waitUntil("no call is in flight", () -> {
             PoolMetrics metrics = pool.getMetrics().orElseThrow();
             return metrics.pendingAcquireSize() == 0 && metrics.idleSize() == metrics.allocatedSize();
         });

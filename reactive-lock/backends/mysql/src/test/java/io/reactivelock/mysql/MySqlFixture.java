@@ -1,5 +1,7 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,23 +23,18 @@ import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A backend with a database and an ordinary user of its own. Closes the backends and pools that it creates. */
 final class MySqlFixture implements AutoCloseable {
     /** The condition for a sleeping listener in the process list. */
     static final String ASLEEP = "(state = 'User sleep' OR state LIKE 'Waiting in MASTER_GTID_WAIT%')";
 
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofMinutes(1);
     static final Duration LEASE = Duration.ofMinutes(10);
 
@@ -141,11 +138,6 @@ final class MySqlFixture implements AutoCloseable {
         return created;
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     /** Returns the holder as an SQL literal. */
     static String literal(Holder holder) {
         return "x'" + HexFormat.of().formatHex(MySqlValues.bytes(holder)) + "'";
@@ -171,15 +163,6 @@ final class MySqlFixture implements AutoCloseable {
         return get(backend.release(name, holder));
     }
 
-    /** Returns the token of a grant; any other answer fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
-    }
-
     /** Runs statements in one new session, and commits them even if the server's default is not to. */
     void execute(String... statements) {
         direct().execute(Stream.concat(Stream.of("SET autocommit = 1"), Stream.of(statements))
@@ -194,15 +177,6 @@ final class MySqlFixture implements AutoCloseable {
 
     private MySqlDatabase direct() {
         return database.at(server.direct().host(), server.direct().port());
-    }
-
-    static void await(String what, BooleanSupplier condition) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(met -> met)
-                .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(10), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + what)))
-                .block();
     }
 
     /** A pool fails to close a connection that a test has cut. */

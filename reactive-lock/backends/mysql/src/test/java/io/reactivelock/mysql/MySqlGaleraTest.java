@@ -1,10 +1,10 @@
 package io.reactivelock.mysql;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;

@@ -1,12 +1,12 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
-import static io.reactivelock.mysql.MySqlFixture.await;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.literal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,6 +15,7 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.LogCapture;
 import io.reactivelock.spi.WaitSignal;
 import io.reactivelock.testservers.MySqlExtension;
 import java.io.File;
@@ -27,7 +28,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,9 +36,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
-import reactor.test.util.TestLogger;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /** The rows that the listener reads, and its warning. */
 @Tag("full")
@@ -45,13 +43,9 @@ class MySqlListenerTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
+    @AutoClose
     private final MySqlFixture fixture = new MySqlFixture(
             MYSQL.server(), MySqlFixture.DRIVER, "SET SESSION TRANSACTION ISOLATION LEVEL READ UNCOMMITTED");
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     @DisplayName("F3: a session at READ UNCOMMITTED delivers no hand-off that can still roll back")
@@ -62,7 +56,7 @@ class MySqlListenerTest {
         Holder later = holder();
         List<WaitSignal> received = new CopyOnWriteArrayList<>();
         Disposable listening = fixture.backend.signals().skip(1).subscribe(received::add);
-        await("the listener sleeps", () -> hasSession(MySqlFixture.ASLEEP));
+        waitUntil("the listener sleeps", () -> hasSession(MySqlFixture.ASLEEP));
 
         try (var session = fixture.database.connect();
                 var statement = session.createStatement()) {
@@ -70,14 +64,14 @@ class MySqlListenerTest {
             statement.execute(signal(client, "hand-off", holder()));
             fixture.execute(signal(client, "turn", later));
             // The listener's next call deletes the signals that it has seen, and waits for the open transaction.
-            await(
+            waitUntil(
                     "the listener has looked",
                     () -> !received.isEmpty()
                             || hasSession("info RLIKE '^DELETE FROM reactive_lock_signal|DO @slep[t]'"));
             statement.execute("ROLLBACK");
         }
 
-        await("the committed signal arrives", () -> received.contains(new WaitSignal.Turn(later)));
+        waitUntil("the committed signal arrives", () -> received.contains(new WaitSignal.Turn(later)));
         listening.dispose();
         assertThat(received).containsOnly(new WaitSignal.Turn(later));
     }
@@ -147,9 +141,7 @@ class MySqlListenerTest {
 
         /** Receives three hand-offs, and returns the warnings of the log. */
         public static String warnings(String url) {
-            TestLogger log = new TestLogger();
-            Logger others = Loggers.getLogger("others");
-            Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") ? log : others);
+            LogCapture log = new LogCapture();
             ConnectionFactory plain = ConnectionFactories.get(url);
             Mono<Connection> session = Mono.from(plain.create());
             Mono<Connection> shared = Mono.zip(session, session, MySqlDoorbellTest::alternating);

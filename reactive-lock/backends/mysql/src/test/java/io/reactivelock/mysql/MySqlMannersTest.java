@@ -1,12 +1,12 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
-import static io.reactivelock.mysql.MySqlFixture.await;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
@@ -28,7 +28,7 @@ import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,12 +45,8 @@ class MySqlMannersTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
+    @AutoClose
     private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     @DisplayName("G12: a client without a waiter or a lease sends nothing, and its next waiter gets its signal")
@@ -59,7 +55,7 @@ class MySqlMannersTest {
             MySqlLockBackend backend = fixture.backendOn(fixture.database.through(proxy));
             handOff(backend, "a");
 
-            await("the client is silent", () -> {
+            waitUntil("the client is silent", () -> {
                 long before = proxy.requestBytes();
                 Mono.delay(SILENCE).block();
                 return proxy.requestBytes() == before;

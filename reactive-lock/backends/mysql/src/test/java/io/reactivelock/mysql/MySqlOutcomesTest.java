@@ -1,6 +1,6 @@
 package io.reactivelock.mysql;
 
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.LockedTablesContract;

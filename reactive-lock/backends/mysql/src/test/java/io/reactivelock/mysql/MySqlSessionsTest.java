@@ -1,10 +1,10 @@
 package io.reactivelock.mysql;
 
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static io.reactivelock.mysql.MySqlFixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -24,7 +24,7 @@ import io.reactivelock.testservers.MySqlExtension;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,12 +40,8 @@ class MySqlSessionsTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
+    @AutoClose
     private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @ParameterizedTest
     @ValueSource(strings = {"BEGIN", "SET autocommit = 0"})

@@ -1,14 +1,15 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
 import static io.reactivelock.mysql.MySqlFixture.command;
 import static io.reactivelock.mysql.MySqlFixture.fails;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.literal;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
-import static io.reactivelock.mysql.MySqlFixture.token;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -32,7 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,13 +48,9 @@ class MySqlStorageTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
+    @AutoClose
     private final MySqlFixture fixture =
             new MySqlFixture(MYSQL.server(), MySqlFixture.DRIVER, "SET sql_safe_updates = 1");
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     @DisplayName("H17: names that a collation would equate, or that look like SQL, are different locks")
@@ -83,7 +80,7 @@ class MySqlStorageTest {
             statement.execute("SELECT token FROM reactive_lock WHERE name = 'a' FOR UPDATE");
             CompletableFuture<List<RenewalResult>> renewed =
                     fixture.backend.renew(batch).collectList().toFuture();
-            MySqlFixture.await(
+            waitUntil(
                     "the blocked renewal",
                     () -> !fixture.database
                             .execute("SELECT id FROM information_schema.processlist WHERE db = DATABASE() AND time >= 1"

@@ -1,16 +1,17 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.LEASE;
-import static io.reactivelock.mysql.MySqlFixture.PATIENCE;
-import static io.reactivelock.mysql.MySqlFixture.await;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.get;
-import static io.reactivelock.mysql.MySqlFixture.holder;
 import static io.reactivelock.mysql.MySqlFixture.literal;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult.Busy;
@@ -24,7 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,12 +39,8 @@ class MySqlWaitQueueTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
+    @AutoClose
     private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     @DisplayName("F3: a release passes silent waiters and waiters without tokens, and removes them")
@@ -65,7 +62,7 @@ class MySqlWaitQueueTest {
                 .thenCancel()
                 .verify(PATIENCE);
         assertThat(fixture.query("SELECT COUNT(*) FROM reactive_lock_waiter")).isEqualTo("0");
-        await(
+        waitUntil(
                 "the signal is deleted",
                 () -> fixture.query("SELECT id FROM reactive_lock_signal").isEmpty());
     }
@@ -86,7 +83,7 @@ class MySqlWaitQueueTest {
                 .expectNext(new WaitSignal.Recheck())
                 .then(() -> fixture.release("a", owner))
                 .expectNextMatches(WaitSignal.HandOff.class::isInstance)
-                .then(() -> await("the claim time has ended", () -> fixture.enqueue("a", next) instanceof Granted))
+                .then(() -> waitUntil("the claim time has ended", () -> fixture.enqueue("a", next) instanceof Granted))
                 .expectNext(new WaitSignal.Turn(other))
                 .thenCancel()
                 .verify(PATIENCE);
@@ -97,7 +94,7 @@ class MySqlWaitQueueTest {
     @DisplayName("F1: a waiter further back asks less often, and an emptied queue restores the plain statements")
     void aWaiterFurtherBackChecksLessOften() {
         fixture.enqueue("a", holder());
-        List<Holder> waiters = Stream.generate(MySqlFixture::holder).limit(17).toList();
+        List<Holder> waiters = Stream.generate(Grants::holder).limit(17).toList();
         List<Duration> intervals = waiters.stream()
                 .map(waiter -> ((Queued) fixture.enqueue("a", waiter)).checkAfter())
                 .toList();

@@ -1,10 +1,11 @@
 package io.reactivelock.postgresql;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -41,7 +42,7 @@ class PostgresAbandonedTransactionTest {
             Mono.from(abandoned.close()).block(PATIENCE);
             if (answeredBefore) {
                 proxy.releaseReplies();
-                PostgresFixture.await(
+                waitUntil(
                         "the transaction is open",
                         () -> fixture.query("SELECT count(*) FROM pg_stat_activity WHERE state = 'idle in transaction'"
                                         + " AND application_name = '" + fixture.schema + "'")

@@ -1,10 +1,10 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.postgresql.PostgresFixture.CHECK;
 import static io.reactivelock.postgresql.PostgresFixture.LEASE;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static io.reactivelock.postgresql.PostgresFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 

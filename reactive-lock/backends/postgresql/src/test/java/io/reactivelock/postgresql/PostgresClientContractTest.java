@@ -1,5 +1,7 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockQueueContract;
@@ -46,7 +48,7 @@ class PostgresClientContractTest {
         @Override
         public LockBackend backend() {
             return PostgresLockBackend.create(fixture.pool, new Opaque(fixture.factory()))
-                    .replyTimeout(PostgresFixture.PATIENCE);
+                    .replyTimeout(PATIENCE);
         }
     }
 }

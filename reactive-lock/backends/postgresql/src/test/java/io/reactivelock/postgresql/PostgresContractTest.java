@@ -1,6 +1,7 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.holder;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
 
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.DirectoryQueueContract;
@@ -41,7 +42,7 @@ class PostgresContractTest
 
     @AfterAll
     static void close() {
-        backend.close().block(PostgresFixture.PATIENCE);
+        backend.close().block(PATIENCE);
         fixture.close();
     }
 

@@ -1,35 +1,28 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
-import static io.reactivelock.postgresql.PostgresFixture.token;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.tuple;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Result;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
-import io.reactivelock.Permits;
+import io.reactivelock.SqlDirectoryContract;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedPage;
-import io.reactivelock.spi.ListedWaiter;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.testservers.PostgresServer;
 import java.io.IOException;
 import java.io.InputStream;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,20 +31,9 @@ import reactor.core.publisher.Mono;
 
 /** The cases of the directory that the contracts cannot set up. All tests use the name "a". */
 @Tag("full")
-class PostgresDirectoryTest {
-    private static final Duration HOUR = Duration.ofHours(1);
-    private static final Permits ONE_OF_ONE = new Permits(1, 1);
-
+class PostgresDirectoryTest extends SqlDirectoryContract {
+    @AutoClose
     private final PostgresFixture fixture = new PostgresFixture(PostgresServer.shared());
-    private final LockBackend locks = fixture.backend;
-    private final LockBackend permits = locks.permits().orElseThrow();
-    private final List<LockBackend> both = List.of(locks, permits);
-    private final Holder first = holder();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     @DisplayName("O3: a revocation works on a released schema, and its functions respect the stand-in")
@@ -80,88 +62,6 @@ class PostgresDirectoryTest {
     }
 
     @Test
-    @DisplayName("O3: a client that has freed the lock earlier cannot take it back from a stand-in")
-    void anEarlierHolderCannotTakeTheLockFromAStandIn() {
-        enqueue(locks, first);
-        fixture.release("a", first);
-        enqueue(fixture.otherBackend(), holder());
-        revoke(locks);
-
-        assertThat(fixture.tryAcquire("a", first)).isInstanceOf(AttemptResult.Busy.class);
-    }
-
-    @Test
-    @DisplayName("O3, C2: an earlier release of the same holder does not answer for a revoked hand-off")
-    void anEarlierReleaseDoesNotAnswerForARevokedHandOff() {
-        for (LockBackend each : both) {
-            Holder between = holder();
-            enqueue(each, first);
-            enqueue(each, between);
-            assertThat(get(each.release("a", first))).isTrue();
-            enqueue(each, between);
-            enqueue(each, first);
-            expire(between);
-            enqueue(each, holder()); // hands off to the first holder, and keeps the memory of its release
-
-            assertThat(revoke(each).holder()).isEqualTo(first);
-            assertThat(get(each.release("a", first))).isFalse();
-        }
-    }
-
-    @Test
-    @DisplayName("O3: a late release of one revocation leaves a later revocation of the same holder alone")
-    void aLateReleaseLeavesALaterRevocationAlone() {
-        for (LockBackend each : both) {
-            enqueue(each, first);
-            ListedHold earlier = revoke(each);
-            directory(each).release("a", earlier).block(PATIENCE);
-            enqueue(each, first);
-            ListedHold later = revoke(each);
-
-            directory(each).release("a", earlier).block(PATIENCE);
-
-            assertThat(inspect(each).holds()).extracting(ListedHold::token).containsExactly(later.token());
-        }
-    }
-
-    @Test
-    @DisplayName("O1, O3: permits show each hold, and a revocation passes on the permits of one")
-    void revokesOneOfSeveralHoldsOfPermits() {
-        Holder second = holder();
-        Holder waiter = holder();
-        enqueue(permits, first, new Permits(2, 5));
-        enqueue(permits, second, new Permits(3, 5));
-        enqueue(permits, waiter, new Permits(2, 5));
-
-        ListedHold hold = revoke(permits);
-
-        ListedLock revoked = inspect(permits);
-        assertThat(revoked.limit()).isEqualTo(5);
-        assertThat(revoked.holds())
-                .extracting(ListedHold::holder, ListedHold::permits)
-                .containsExactly(tuple(hold.standIn(), 2), tuple(second, 3));
-        assertThat(revoked.firstWaiters()).containsExactly(new ListedWaiter(waiter, null));
-        assertThat(directory(locks).inspect("a").block(PATIENCE)).isNull();
-
-        directory(permits).release("a", hold).block(PATIENCE);
-        assertThat(inspect(permits).holds()).extracting(ListedHold::holder).containsExactly(second, waiter);
-    }
-
-    @Test
-    @DisplayName("O3: a holder's new permits can be revoked once the stand-in of its earlier permits has expired")
-    void revokesNewPermitsOnceTheEarlierStandInHasExpired() {
-        enqueue(permits, first, new Permits(1, 2));
-        ListedHold earlier = revoke(permits);
-        enqueue(permits, first, new Permits(1, 2));
-        Mono<Boolean> again =
-                directory(permits).revoke("a", inspect(permits).holds().get(1));
-
-        fails(again, Kind.TRANSIENT, "earlier revocation");
-        expire(earlier.standIn());
-        assertThat(get(again)).isTrue();
-    }
-
-    @Test
     @DisplayName("O2: a step that ends within a name reports all its permits, and the next step starts after it")
     void aStepNeverSplitsThePermitsOfOneName() {
         int holds = DirectorySql.ROWS_PER_STEP + 1;
@@ -179,55 +79,12 @@ class PostgresDirectoryTest {
     }
 
     @Test
-    @DisplayName("O1: expired holders and waiters are not shown, and an expired grant cannot be revoked")
-    void omitsExpiredHoldersAndWaiters() {
-        for (LockBackend each : both) {
-            Holder dead = holder();
-            Holder alive = holder();
-            List.of(first, dead, alive).forEach(holder -> enqueue(each, holder));
-            ListedHold hold = inspect(each).holds().get(0);
-            expire(first);
-            expire(dead);
-
-            assertThat(get(directory(each).revoke("a", hold))).isFalse();
-            assertThat(inspect(each))
-                    .isEqualTo(new ListedLock("a", 1, List.of(), 1, List.of(new ListedWaiter(alive, null))));
-            expire(alive);
-            assertThat(list(each, null).locks()).isEmpty();
-        }
-    }
-
-    @Test
     @DisplayName("O2: names keep the characters that separate the fields of a reply")
     void listsNamesWithSeparatorCharacters() {
         List<String> names = List.of(" a  b ", "\"", "NULL", "\\\",\\", "{,}");
         names.forEach(name -> get(locks.tryAcquire(new AcquireCommand(name, holder(), HOUR, 0, 1))));
 
         assertThat(list(locks, null).locks()).extracting(ListedLock::name).containsExactlyElementsOf(names);
-    }
-
-    @Test
-    @DisplayName("O1: the first token dates a grant, unless it is ahead of the server's clock")
-    void derivesTheAgeOfAGrantFromItsToken() {
-        enqueue(locks, first);
-        fixture.execute("UPDATE reactive_lock SET token = token - 3600000000, tokens = 1000000000");
-        assertThat(inspect(locks).holds().get(0).heldFor()).isBetween(HOUR, HOUR.plus(PATIENCE));
-
-        fixture.execute("UPDATE reactive_lock SET token = token + 7200000000");
-        assertThat(inspect(locks).holds().get(0).heldFor()).isNull();
-    }
-
-    @Test
-    @DisplayName("O1, O2: a row that never expires fails its inspection, stays unchanged, and does not end a pass")
-    void failsToInspectARowThatNeverExpires() {
-        enqueue(locks, first);
-        ListedHold hold = inspect(locks).holds().get(0);
-        fixture.execute("UPDATE reactive_lock SET held_until = 'infinity'");
-        get(locks.tryAcquire(new AcquireCommand("b", holder(), HOUR, 0, 1)));
-
-        fails(directory(locks).inspect("a"), Kind.PERMANENT, "never expires");
-        assertThat(get(directory(locks).revoke("a", hold))).isFalse();
-        assertThat(list(locks, null).locks()).extracting(ListedLock::name).containsExactly("b");
     }
 
     @Test
@@ -296,47 +153,30 @@ class PostgresDirectoryTest {
         return List.of(backend, backend.permits().orElseThrow());
     }
 
-    private AttemptResult enqueue(LockBackend backend, Holder holder) {
-        return enqueue(backend, holder, ONE_OF_ONE);
+    @Override
+    protected LockBackend backend() {
+        return fixture.backend;
     }
 
-    /** Also prolongs the time to claim a hand-off beyond the backend's maximum, for busy machines. */
-    private AttemptResult enqueue(LockBackend backend, Holder holder, Permits count) {
-        AcquireCommand command = new AcquireCommand("a", holder, HOUR, 0, 1, count);
-        AttemptResult result = get(backend.waitQueue().orElseThrow().enqueue(command, HOUR));
-        fixture.execute("UPDATE reactive_lock_waiter SET claim = 3600000;"
-                + " UPDATE reactive_lock_permit SET claim = 3600000 WHERE token IS NULL");
-        return result;
+    @Override
+    protected LockBackend otherBackend() {
+        return fixture.otherBackend();
     }
 
-    private void expire(Holder holder) {
+    @Override
+    protected void execute(String sql) {
+        fixture.execute(sql);
+    }
+
+    @Override
+    protected String endOfTime() {
+        return "'infinity'";
+    }
+
+    @Override
+    protected void expire(Holder holder) {
         String past = " = now() - interval '1 s' WHERE holder = '" + holder + "';";
         fixture.execute("UPDATE reactive_lock SET held_until" + past + " UPDATE reactive_lock_waiter SET alive_until"
                 + past + " UPDATE reactive_lock_permit SET ends" + past);
-    }
-
-    /** Revokes the oldest hold, and returns it. */
-    private ListedHold revoke(LockBackend backend) {
-        ListedHold hold = inspect(backend).holds().get(0);
-        assertThat(get(directory(backend).revoke("a", hold))).isTrue();
-        return hold;
-    }
-
-    private static ListedLock inspect(LockBackend backend) {
-        return get(directory(backend).inspect("a"));
-    }
-
-    private static ListedPage list(LockBackend backend, String cursor) {
-        return get(directory(backend).listing().orElseThrow().list("", cursor));
-    }
-
-    private static LockDirectory directory(LockBackend backend) {
-        return backend.directory().orElseThrow();
-    }
-
-    private static void fails(Mono<?> call, Kind kind, String words) {
-        assertThatThrownBy(() -> call.block(PATIENCE))
-                .hasFieldOrPropertyWithValue("kind", kind)
-                .hasMessageContaining(words);
     }
 }

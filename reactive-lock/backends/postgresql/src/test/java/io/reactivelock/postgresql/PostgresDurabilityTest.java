@@ -1,9 +1,10 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -73,7 +74,7 @@ class PostgresDurabilityTest {
         Connection waiter = get(Mono.from(fixture.factory().create()));
         run(waiter, "BEGIN; SELECT reactive_lock_acquire_2('a', '" + holder() + "', 600000, 600000, 'c', 1, 0, 1, 0)");
         CompletableFuture<Boolean> released = backend.release("a", first).toFuture();
-        PostgresFixture.await(
+        waitUntil(
                 "the release waits",
                 () -> fixture.query("SELECT count(*) FROM pg_locks"
                                 + " WHERE locktype = 'tuple' AND relation = 'reactive_lock'::regclass")

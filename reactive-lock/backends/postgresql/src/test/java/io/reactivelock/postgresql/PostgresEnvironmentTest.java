@@ -1,12 +1,14 @@
 package io.reactivelock.postgresql;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.CHECK;
 import static io.reactivelock.postgresql.PostgresFixture.LEASE;
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static io.reactivelock.postgresql.PostgresFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,7 +28,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -42,16 +44,12 @@ class PostgresEnvironmentTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
+    @AutoClose
     private PostgresFixture fixture;
 
     @BeforeEach
     void open() {
         fixture = new PostgresFixture(POSTGRES.server());
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test
@@ -284,7 +282,7 @@ class PostgresEnvironmentTest {
                 + " CREATE TRIGGER warn AFTER INSERT OR UPDATE ON reactive_lock FOR EACH ROW EXECUTE FUNCTION warn()");
         Holder holder = holder();
 
-        assertThat(PostgresFixture.token(fixture.tryAcquire("a", holder))).isPositive();
+        assertThat(token(fixture.tryAcquire("a", holder))).isPositive();
         assertThat(get(fixture.backend.renew(List.of(renewal("a", holder))).next()))
                 .isInstanceOf(RenewalResult.Renewed.class);
         assertThat(fixture.release("a", holder)).isTrue();
@@ -330,7 +328,7 @@ class PostgresEnvironmentTest {
         try (PostgresServer server = PostgresServer.start();
                 PostgresFixture other = new PostgresFixture(server)) {
             Holder holder = holder();
-            long token = PostgresFixture.token(other.tryAcquire("a", holder));
+            long token = token(other.tryAcquire("a", holder));
             get(other.backend.enqueue(command("a", holder()), CHECK));
             get(other.backend.renew(List.of(renewal("a", holder))).next());
 
@@ -341,11 +339,11 @@ class PostgresEnvironmentTest {
             assertThat(get(untilAnswered(
                             other.backend.renew(List.of(renewal("a", holder))).next())))
                     .isInstanceOf(RenewalResult.Renewed.class);
-            assertThat(PostgresFixture.token(other.tryAcquire("a", holder))).isEqualTo(token);
+            assertThat(token(other.tryAcquire("a", holder))).isEqualTo(token);
             assertThat(other.release("a", holder)).isTrue();
             // the earlier waiter must enqueue again, and does not block other clients
             assertThat(other.tryAcquire("a", holder())).isInstanceOf(Granted.class);
-            PostgresFixture.await(
+            waitUntil(
                     "the fixture has reconnected", () -> other.query("SELECT 1").equals("1"));
         }
     }
@@ -355,7 +353,7 @@ class PostgresEnvironmentTest {
     void forgetsUnusedNames() {
         Holder holder = holder();
         fixture.tryAcquire("a:held", holder);
-        long last = PostgresFixture.token(fixture.tryAcquire("a:recent", holder));
+        long last = token(fixture.tryAcquire("a:recent", holder));
         fixture.release("a:recent", holder);
         fixture.execute("INSERT INTO reactive_lock (name, token, queued, held_until) VALUES ('a:old', 7, 0, 'epoch'),"
                 + " ('a:ahead', 9e18, 0, 'epoch'), ('a:awaited', 7, 1, 'epoch'), ('b:old', 7, 0, 'epoch')");
@@ -367,8 +365,7 @@ class PostgresEnvironmentTest {
         get(fixture.backend.forgetUnused("a:", Duration.ZERO));
         get(fixture.backend.permits().orElseThrow().forgetUnused("", Duration.ofHours(1)));
         assertThat(fixture.query(names)).isEqualTo("a:ahead a:held");
-        assertThat(PostgresFixture.token(fixture.tryAcquire("a:recent", holder())))
-                .isGreaterThan(last);
+        assertThat(token(fixture.tryAcquire("a:recent", holder()))).isGreaterThan(last);
     }
 
     @Test
@@ -377,7 +374,7 @@ class PostgresEnvironmentTest {
         Holder holder = holder();
         long last = 0;
         for (String name : List.of("old", "ahead", "held", "young")) {
-            last = PostgresFixture.token(fixture.tryAcquire(name, holder));
+            last = token(fixture.tryAcquire(name, holder));
             if (!name.equals("held")) {
                 fixture.release(name, holder);
             }
@@ -391,7 +388,7 @@ class PostgresEnvironmentTest {
 
         assertThat(fixture.query("SELECT string_agg(name, ' ' ORDER BY name) FROM reactive_lock"))
                 .isEqualTo("ahead held young");
-        assertThat(PostgresFixture.token(fixture.tryAcquire("old", holder()))).isGreaterThan(last);
+        assertThat(token(fixture.tryAcquire("old", holder()))).isGreaterThan(last);
     }
 
     @Test

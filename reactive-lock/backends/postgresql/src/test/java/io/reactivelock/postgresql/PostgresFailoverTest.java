@@ -1,11 +1,12 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static io.reactivelock.postgresql.PostgresFixture.renewal;
-import static io.reactivelock.postgresql.PostgresFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -126,7 +127,7 @@ class PostgresFailoverTest {
     }
 
     private void cancelWaitForStandby() {
-        PostgresFixture.await(
+        waitUntil(
                 "a commit waits for the standby",
                 () -> fixture.query("SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'")
                         .equals("true"));
@@ -212,7 +213,7 @@ class PostgresFailoverTest {
     }
 
     private void awaitStandby(String state) {
-        PostgresFixture.await(
+        waitUntil(
                 state,
                 () -> fixture.query("SELECT count(*) FROM pg_stat_replication WHERE " + state)
                         .equals("1"));

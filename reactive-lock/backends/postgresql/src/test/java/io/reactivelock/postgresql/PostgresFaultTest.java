@@ -1,16 +1,17 @@
 package io.reactivelock.postgresql;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
-import static io.reactivelock.postgresql.PostgresFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static io.reactivelock.postgresql.PostgresFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -60,7 +61,7 @@ class PostgresFaultTest implements NetworkFaultContract {
     void close() {
         proxy.heal();
         backend.close().block(PATIENCE);
-        await(
+        waitUntil(
                 "all connections are back in the pool",
                 () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
         pool.close().block(PATIENCE);
@@ -104,7 +105,7 @@ class PostgresFaultTest implements NetworkFaultContract {
                 .expectError(LockBackendException.class)
                 .verify(PATIENCE);
 
-        await(
+        waitUntil(
                 "the silent connection is back in the pool",
                 () -> pool.getMetrics().orElseThrow().acquiredSize() == 0);
         assertThat(pool.getMetrics().orElseThrow().idleSize()).isGreaterThanOrEqualTo(3);
@@ -121,32 +122,31 @@ class PostgresFaultTest implements NetworkFaultContract {
                         e -> assertThat(((LockBackendException) e).kind()).isEqualTo(Kind.UNKNOWN))
                 .verify(PATIENCE);
 
-        await(
+        waitUntil(
                 "the lock was granted",
                 () -> !fixture.query("SELECT token FROM reactive_lock WHERE name = 'a'")
                         .isEmpty());
-        await("the lock is free", () -> isFree("a"));
+        waitUntil("the lock is free", () -> isFree("a"));
     }
 
     @Test
     @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
     void aCancelAtAnyMomentLeavesNoLock() {
-        List<Holder> holders =
-                Stream.generate(PostgresFixture::holder).limit(2_000).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(2_000).toList();
         Flux.fromIterable(holders)
                 .flatMap(
                         holder -> backend.enqueue(command(name(holder), holder), Duration.ofSeconds(1))
                                 .takeUntilOther(cancelOf(holder)),
                         32)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
         // the client also awaits an attempt before it compensates
-        await("no call is in flight", () -> {
+        waitUntil("no call is in flight", () -> {
             PoolMetrics metrics = pool.getMetrics().orElseThrow();
             return metrics.pendingAcquireSize() == 0 && metrics.idleSize() == metrics.allocatedSize();
         });
         Flux.fromIterable(holders)
                 .flatMap(holder -> backend.leave(name(holder), holder), 32)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
 
         assertThat(fixture.query(
                         "SELECT count(*) FROM reactive_lock WHERE name LIKE 'n%' AND held_until > clock_timestamp()"))

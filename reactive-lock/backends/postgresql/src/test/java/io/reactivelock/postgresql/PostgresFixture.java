@@ -1,5 +1,8 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
@@ -15,17 +18,12 @@ import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.ReplyDelay;
 import java.time.Duration;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A backend with its own schema, and a connection to inspect the stored rows. */
 final class PostgresFixture implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofMinutes(10);
 
     /** A waiter loses its place after three such intervals, and most tests never repeat its attempt. */
@@ -78,11 +76,6 @@ final class PostgresFixture implements AutoCloseable {
                 .build());
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     static AcquireCommand command(String name, Holder holder) {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
     }
@@ -101,15 +94,6 @@ final class PostgresFixture implements AutoCloseable {
 
     boolean release(String name, Holder holder) {
         return get(backend.release(name, holder));
-    }
-
-    /** Returns the token of a grant. Any other result fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
     }
 
     /** Runs SQL on the fixture's own connection. */
@@ -132,16 +116,6 @@ final class PostgresFixture implements AutoCloseable {
                         .next()
                         .defaultIfEmpty(""),
                 Connection::close));
-    }
-
-    /** Polls until the condition holds. */
-    static void await(String description, BooleanSupplier condition) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(met -> met)
-                .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
-                .block();
     }
 
     @Override

@@ -1,7 +1,7 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
-import static io.reactivelock.postgresql.PostgresFixture.get;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spi.ListedLock;
@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,12 +35,8 @@ class PostgresMillionLocksTest {
     private static final Pattern PAGES = Pattern.compile("Buffers: shared(?: hit=(\\d+))?(?: read=(\\d+))?");
     private static final Pattern TIME = Pattern.compile("(?:Planning|Execution) Time: ([\\d.]+) ms");
 
+    @AutoClose
     private final PostgresFixture fixture = new PostgresFixture(PostgresServer.shared());
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     @DisplayName("O2: steps stay short among many free rows, even without statistics")

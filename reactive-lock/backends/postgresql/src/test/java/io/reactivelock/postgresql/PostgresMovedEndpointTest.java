@@ -1,6 +1,7 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.reactivelock.spi.LockBackend;
@@ -58,7 +59,7 @@ class PostgresMovedEndpointTest implements MovedEndpointContract {
             standby.promote();
             fixture.execute("ALTER SYSTEM SET default_transaction_read_only = on");
             fixture.execute("SELECT pg_reload_conf()");
-            PostgresFixture.await(
+            waitUntil(
                     "read-only",
                     () -> fixture.query("SHOW transaction_read_only").equals("on"));
             return new InetSocketAddress(InetAddress.getLoopbackAddress(), standby.port());

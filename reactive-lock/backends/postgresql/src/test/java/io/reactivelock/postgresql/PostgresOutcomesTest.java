@@ -1,7 +1,7 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
-import static io.reactivelock.postgresql.PostgresFixture.get;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;

@@ -1,5 +1,7 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.OverloadContract;
@@ -25,7 +27,7 @@ class PostgresOverloadTest implements OverloadContract {
 
     @AfterEach
     void close() {
-        pool.close().onErrorComplete().block(PostgresFixture.PATIENCE); // some connections were cut
+        pool.close().onErrorComplete().block(PATIENCE); // some connections were cut
         proxy.close();
         fixture.close();
     }

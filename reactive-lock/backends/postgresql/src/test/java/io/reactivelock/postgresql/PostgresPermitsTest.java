@@ -1,5 +1,7 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.DirectoryQueueContract;
 import io.reactivelock.testkit.LockCancellationContract;
@@ -33,7 +35,7 @@ class PostgresPermitsTest {
 
     @AfterAll
     static void close() {
-        permits.close().block(PostgresFixture.PATIENCE);
+        permits.close().block(PATIENCE);
         fixture.close();
     }
 

@@ -1,10 +1,11 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.CHECK;
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -55,7 +56,7 @@ class PostgresPoolerTest {
 
             Holder pollingWaiter = holder();
             Disposable listening = polling.signals().subscribe();
-            PostgresFixture.await(
+            waitUntil(
                     "the backend has noticed that no notifications arrive",
                     () -> checkAfter(polling, pollingWaiter).compareTo(CHECK.dividedBy(2)) < 0);
             listening.dispose();
@@ -93,7 +94,7 @@ class PostgresPoolerTest {
                             return Mono.delay(Duration.ofMillis(1)).map(tick -> counter[0] = read + 1);
                         }),
                         60)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
         assertThat(counter[0]).isEqualTo(60);
         Flux.just(clients).flatMap(LockClient::close).blockLast(PATIENCE);
     }

@@ -1,9 +1,9 @@
 package io.reactivelock.postgresql;
 
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
-import static io.reactivelock.postgresql.PostgresFixture.token;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 
@@ -18,7 +18,7 @@ import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Flux;
@@ -27,12 +27,8 @@ import reactor.core.publisher.Mono;
 /** An instance starts and installs the schema while other clients use the locks. */
 @Tag("full")
 class PostgresRestartTest {
+    @AutoClose
     private final PostgresFixture fixture = new PostgresFixture(PostgresServer.shared());
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     @Test
     void aStartWaitsForNoWriter() {

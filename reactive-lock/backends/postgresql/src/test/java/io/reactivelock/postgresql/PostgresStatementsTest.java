@@ -1,12 +1,13 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.CHECK;
 import static io.reactivelock.postgresql.PostgresFixture.LEASE;
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
-import static io.reactivelock.postgresql.PostgresFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
@@ -20,7 +21,7 @@ import io.reactivelock.spi.AttemptResult.Queued;
 import io.reactivelock.testservers.PostgresExtension;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -35,7 +36,9 @@ class PostgresStatementsTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
+    @AutoClose
     private final PostgresFixture fixture = new PostgresFixture(POSTGRES.server());
+
     private final AtomicInteger statements = new AtomicInteger();
     private final ConnectionFactory counted = new Opaque(fixture.pool, method -> {
         if (method.getName().equals("createStatement")) {
@@ -51,11 +54,6 @@ class PostgresStatementsTest {
     void takeAndRelease() {
         assertThat(inStatements(1, attempt(first))).isInstanceOf(Granted.class);
         assertThat(inStatements(1, backend.release("a", first))).isTrue();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test
@@ -154,7 +152,7 @@ class PostgresStatementsTest {
                 .blockLast(PATIENCE);
 
         CompletableFuture<Boolean> released = backend.release("a", second).toFuture();
-        PostgresFixture.await(
+        waitUntil(
                 "the release waits",
                 () -> fixture.query("SELECT count(*) FROM pg_stat_activity WHERE wait_event_type = 'Lock'"
                                 + " AND application_name = '" + fixture.schema + "'")

@@ -1,12 +1,14 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.postgresql.PostgresFixture.CHECK;
-import static io.reactivelock.postgresql.PostgresFixture.PATIENCE;
 import static io.reactivelock.postgresql.PostgresFixture.command;
-import static io.reactivelock.postgresql.PostgresFixture.get;
-import static io.reactivelock.postgresql.PostgresFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
@@ -21,7 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -37,16 +39,12 @@ class PostgresWaitQueueTest {
     @RegisterExtension
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
+    @AutoClose
     private PostgresFixture fixture;
 
     @BeforeEach
     void open() {
         fixture = new PostgresFixture(POSTGRES.server());
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test
@@ -125,8 +123,7 @@ class PostgresWaitQueueTest {
                 .then(() -> fixture.release("a", owner))
                 .expectNextMatches(signal -> signal instanceof WaitSignal.HandOff handOff
                         && handOff.holder().equals(late))
-                .then(() -> PostgresFixture.await(
-                        "the claim time has ended", () -> fixture.enqueue("a", next) instanceof Granted))
+                .then(() -> waitUntil("the claim time has ended", () -> fixture.enqueue("a", next) instanceof Granted))
                 .expectNextMatches(signal -> signal instanceof WaitSignal.HandOff handOff
                         && handOff.holder().equals(other))
                 .thenCancel()
@@ -141,8 +138,7 @@ class PostgresWaitQueueTest {
     @DisplayName("F1: a waiter further back checks less often, and more often again when others leave")
     void aWaiterFurtherBackChecksLessOften() {
         fixture.enqueue("a", holder());
-        List<Holder> waiters =
-                Stream.generate(PostgresFixture::holder).limit(17).toList();
+        List<Holder> waiters = Stream.generate(Grants::holder).limit(17).toList();
         List<Duration> intervals = new ArrayList<>();
         waiters.forEach(waiter -> intervals.add(((Queued) fixture.enqueue("a", waiter)).checkAfter()));
 
@@ -205,7 +201,7 @@ class PostgresWaitQueueTest {
                             });
                         }),
                         60)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
 
         assertThat(counter[0]).isEqualTo(300);
         assertThat(tokens).hasSize(300).isSorted().doesNotHaveDuplicates();

@@ -1,5 +1,6 @@
 package io.reactivelock.quorum;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +27,6 @@ import reactor.core.scheduler.Schedulers;
 /** The counter-example of Martin Kleppmann's "How to do distributed locking", with three servers. */
 @Tag("full")
 class ClockStepTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest REQUEST =
             LockRequest.of("clock-step").leaseTime(Duration.ofMinutes(10)).withoutRenewal();
 

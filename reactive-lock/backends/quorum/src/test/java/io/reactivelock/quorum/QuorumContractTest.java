@@ -1,5 +1,7 @@
 package io.reactivelock.quorum;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ContractTime;
@@ -89,7 +91,7 @@ class QuorumContractTest {
 
         @AfterAll
         static void close() {
-            backend.close().block(Duration.ofMinutes(2));
+            backend.close().block(PATIENCE);
             servers.forEach(RedisServer::close);
         }
 

@@ -1,8 +1,8 @@
 package io.reactivelock.quorum;
 
+import static io.reactivelock.Grants.holder;
 import static io.reactivelock.quorum.SimulatedServers.LEASE;
 import static io.reactivelock.quorum.SimulatedServers.REPLY_TIMEOUT;
-import static io.reactivelock.quorum.SimulatedServers.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;

@@ -1,5 +1,7 @@
 package io.reactivelock.quorum;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.lettuce.core.RedisURI;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -14,8 +16,6 @@ import org.junit.jupiter.api.Tag;
 /** Uses three databases of one Redis, so that all of the client's connections pass through one proxy. */
 @Tag("nightly")
 class QuorumKilledClientTest implements KilledClientContract {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final RedisURI server = RedisURI.create(RedisServer.shared().uri());
     private final TcpProxy proxy = TcpProxy.to(server.getHost(), server.getPort());
     private final LockBackend backend = onDatabasesOf(proxy.host(), proxy.port());

@@ -1,10 +1,10 @@
 package io.reactivelock.quorum;
 
+import static io.reactivelock.Grants.holder;
 import static io.reactivelock.quorum.SimulatedServers.LEASE;
 import static io.reactivelock.quorum.SimulatedServers.REPLY_TIMEOUT;
 import static io.reactivelock.quorum.SimulatedServers.always;
 import static io.reactivelock.quorum.SimulatedServers.command;
-import static io.reactivelock.quorum.SimulatedServers.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

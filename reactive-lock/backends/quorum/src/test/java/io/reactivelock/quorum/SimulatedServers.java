@@ -14,7 +14,6 @@ import io.reactivelock.testkit.LockFault;
 import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -54,11 +53,6 @@ final class SimulatedServers {
         for (LockOperation operation : LockOperation.values()) {
             connection.always(operation, faults);
         }
-    }
-
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
     }
 
     static AcquireCommand command(String name, Holder holder) {

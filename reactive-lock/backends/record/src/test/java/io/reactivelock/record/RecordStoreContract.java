@@ -1,11 +1,10 @@
 package io.reactivelock.record;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.Holder;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -48,12 +47,7 @@ public interface RecordStoreContract {
                 new LockRecord(7, it.holder(), it.token(), it.lastToken(), it.leaseMillis(), null));
     }
 
-    private static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     private static <T> @Nullable T get(Mono<T> mono) {
-        return mono.block(Duration.ofMinutes(2));
+        return mono.block(PATIENCE);
     }
 }

@@ -1,7 +1,7 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -28,7 +28,7 @@ class AlarmTest {
 
             connections.close().block(PATIENCE);
 
-            await("the thread has ended", () -> !thread.join().isAlive());
+            waitUntil("the thread has ended", () -> !thread.join().isAlive());
             new Alarm(connections.timer, () -> {}).set(Duration.ZERO);
         }
     }

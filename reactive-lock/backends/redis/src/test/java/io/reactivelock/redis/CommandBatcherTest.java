@@ -1,16 +1,18 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
-import static io.reactivelock.redis.RedisFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.AcquireCommand;
@@ -140,7 +142,7 @@ class CommandBatcherTest {
                         i -> backend.tryAcquire(
                                 new AcquireCommand("n" + i, holder(), LEASE, i % 4 == 3 ? floor + i : floor, 1)),
                         64)
-                .map(RedisFixture::token)
+                .map(Grants::token)
                 .collectList());
 
         for (int i = 0; i < 64; i++) {
@@ -266,7 +268,7 @@ class CommandBatcherTest {
                                     .thenReturn(i);
                         },
                         64)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
 
         assertThat(fixture.held()).isEmpty();
     }
@@ -290,7 +292,7 @@ class CommandBatcherTest {
         Disposable other = backend.tryAcquire(command("other", holder())).subscribe();
         goOn.countDown();
 
-        RedisFixture.await("the command was sent", () -> fixture.redis().exists(fixture.lockKey("other")) == 1);
+        waitUntil("the command was sent", () -> fixture.redis().exists(fixture.lockKey("other")) == 1);
         slow.dispose();
         other.dispose();
     }

@@ -1,6 +1,6 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.get;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spi.ListedHold;

@@ -1,13 +1,13 @@
 package io.reactivelock.redis;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
-import static io.reactivelock.redis.RedisFixture.token;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -192,7 +192,7 @@ class LoneCommandTest {
         try (Socket replica = new Socket(server.host(), server.port())) {
             replica.setSoTimeout((int) PATIENCE.toMillis());
             replica.getOutputStream().write("SYNC\r\n".getBytes(ISO_8859_1));
-            await(
+            waitUntil(
                     "the replica is online",
                     () -> fixture.redis().info("replication").contains("state=online"));
             cycle("a");

@@ -1,9 +1,9 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static java.time.Duration.ofMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 

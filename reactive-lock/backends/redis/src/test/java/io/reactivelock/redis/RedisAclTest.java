@@ -1,12 +1,12 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.DirectoryCalls.hold;
 import static io.reactivelock.redis.DirectoryCalls.pass;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static io.reactivelock.redis.RenewalProbe.until;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -185,7 +185,7 @@ class RedisAclTest {
 
         useLocks();
 
-        await(permission + " is refused", () -> refused().contains(permission.substring(1)));
+        waitUntil(permission + " is refused", () -> refused().contains(permission.substring(1)));
     }
 
     private static void permit(List<String> rules) {

@@ -1,11 +1,12 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -62,7 +63,7 @@ class RedisBlockingTest implements BlockingCanary {
         RedisClient plain = RedisClient.create(server.uri());
         RedisCommands<String, String> node = plain.connect().sync();
         node.clusterAddSlots(IntStream.range(0, SlotHash.SLOT_COUNT).toArray());
-        RedisFixture.await("the Cluster is up", () -> node.clusterInfo().contains("cluster_state:ok"));
+        waitUntil("the Cluster is up", () -> node.clusterInfo().contains("cluster_state:ok"));
         plain.shutdown(Duration.ZERO, Duration.ofSeconds(2));
         return RedisClusterClient.create(server.uri());
     }

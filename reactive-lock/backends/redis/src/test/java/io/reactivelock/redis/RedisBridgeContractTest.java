@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockQueueContract;
@@ -30,7 +32,7 @@ class RedisBridgeContractTest {
 
     @AfterEach
     void close() {
-        bridge.close().block(RedisFixture.PATIENCE);
+        bridge.close().block(PATIENCE);
         fixture.close();
     }
 

@@ -1,10 +1,10 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.redis.RedisFixture.renewal;
-import static io.reactivelock.redis.RedisFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,7 +19,7 @@ import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,9 @@ class RedisBridgeTest {
 
     private static final Duration LONG = Duration.ofMinutes(10);
 
+    @AutoClose
     private final RedisFixture fixture = new RedisFixture(REDIS.server());
+
     private final String legacyPrefix = fixture.prefix + "-old";
     private final String legacyLock = legacyPrefix + ":{a}:lock";
     private final String legacyToken = legacyPrefix + ":{a}:token";
@@ -45,11 +47,6 @@ class RedisBridgeTest {
     private final Holder first = holder();
     private final Holder second = holder();
     private final Holder third = holder();
-
-    @AfterEach
-    void close() {
-        fixture.close();
-    }
 
     private static AcquireCommand attempt(Holder holder) {
         return new AcquireCommand("a", holder, LONG, 0, 1);

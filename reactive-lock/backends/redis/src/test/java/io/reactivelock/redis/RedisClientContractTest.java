@@ -4,7 +4,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testservers.RedisExtension;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
@@ -17,16 +17,12 @@ class RedisClientContractTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 
+    @AutoClose
     private RedisFixture fixture;
 
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Nested

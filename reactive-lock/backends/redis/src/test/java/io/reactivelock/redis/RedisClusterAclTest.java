@@ -1,8 +1,8 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
-import static io.reactivelock.redis.RedisFixture.get;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -108,7 +108,7 @@ class RedisClusterAclTest {
         Lease held = get(locks.acquire(REQUEST));
         SlotMove move = moveKeys();
 
-        await(
+        waitUntil(
                 "it is refused",
                 () -> nodes.stream().anyMatch(node -> RedisAclTest.refused(node).contains("asking")));
         move.finish();
@@ -132,7 +132,7 @@ class RedisClusterAclTest {
     void confirmsAHandOffWithoutClusterMyid() throws IOException {
         permitAllBut("+cluster|myid");
         handsOff();
-        await(
+        waitUntil(
                 "it is refused",
                 () -> nodes.stream().anyMatch(node -> RedisAclTest.refused(node).contains("cluster")));
     }
@@ -150,7 +150,7 @@ class RedisClusterAclTest {
         Lease held = get(locks.acquire(REQUEST));
         Mono<Lease> waiting = others.acquire(REQUEST).cache();
         Disposable running = waiting.subscribe();
-        await("it waits", () -> nodes.get(cluster.nodeOf(SLOT)).exists("lock:{" + REQUEST.name() + "}:wait") == 1);
+        waitUntil("it waits", () -> nodes.get(cluster.nodeOf(SLOT)).exists("lock:{" + REQUEST.name() + "}:wait") == 1);
 
         assertThat(get(held.release())).isTrue();
         assertThat(get(waiting).token().value()).isGreaterThan(held.token().value());

@@ -1,8 +1,8 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.await;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RenewalProbe.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -62,7 +62,7 @@ class RedisClusterDeathTest {
             Duration left = validity;
             for (; left.compareTo(RENEWAL_INTERVAL) > 0; left = left.minus(RENEWAL_INTERVAL)) {
                 time.advanceTimeBy(RENEWAL_INTERVAL);
-                await(
+                waitUntil(
                         "the others are renewed",
                         () -> others.stream()
                                 .allMatch(lease -> lease.remaining().compareTo(validity.minus(RENEWAL_INTERVAL)) > 0));
@@ -80,7 +80,7 @@ class RedisClusterDeathTest {
                         assertThat(e).isInstanceOf(LockBackendException.class);
                         assertThat(((LockBackendException) e).isTransient()).isTrue();
                     })
-                    .verify(Duration.ofMinutes(2));
+                    .verify(PATIENCE);
             locks.releaseAndAcquireAgain(others);
             stepped.client.close().subscribe();
             time.advanceTimeBy(LEASE); // the dead master confirms no release
@@ -118,12 +118,12 @@ class RedisClusterDeathTest {
                             .cache())
                     .toList();
             Disposable running = Flux.merge(waiting).onErrorComplete().subscribe();
-            await("it listens", () -> listeners(admin, cluster).size() == 1);
+            waitUntil("it listens", () -> listeners(admin, cluster).size() == 1);
             int dead = listeners(admin, cluster).get(0);
 
             cluster.kill(dead);
 
-            await("it listens elsewhere", () -> listeners(admin, cluster).size() == 1);
+            waitUntil("it listens elsewhere", () -> listeners(admin, cluster).size() == 1);
             int other = (dead + 1) % 3;
             assertThat(get(held.get(other).release())).isTrue();
             Lease next = get(waiting.get(other));

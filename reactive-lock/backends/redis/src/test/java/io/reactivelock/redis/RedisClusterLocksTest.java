@@ -1,13 +1,13 @@
 package io.reactivelock.redis;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -244,7 +244,7 @@ class RedisClusterLocksTest {
             RedisClient plain = RedisClient.create(node.uri());
             RedisCommands<String, String> direct = plain.connect().sync();
             direct.clusterAddSlots(IntStream.range(0, SlotHash.SLOT_COUNT).toArray());
-            await("the Cluster is up", () -> direct.clusterInfo().contains("cluster_state:ok"));
+            waitUntil("the Cluster is up", () -> direct.clusterInfo().contains("cluster_state:ok"));
             ClientResources throughProxy = ClientResources.builder()
                     .socketAddressResolver(MappingSocketAddressResolver.create(
                             DnsResolver.unresolved(), address -> HostAndPort.of(proxy.host(), proxy.port())))

@@ -1,12 +1,12 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.DirectoryCalls.names;
 import static io.reactivelock.redis.DirectoryCalls.pass;
 import static io.reactivelock.redis.DirectoryCalls.steps;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.ReadFrom;
@@ -105,10 +105,10 @@ class RedisClusterPassTest {
         RedisCommands<String, String> old = admin.connect(master.getUri()).sync();
         RedisCommands<String, String> replica =
                 admin.connect(successor.getUri()).sync();
-        await("the replica has all keys", () -> replica.dbsize().equals(old.dbsize()));
+        waitUntil("the replica has all keys", () -> replica.dbsize().equals(old.dbsize()));
         replica.clusterFailover(false, true);
-        await("the old master follows", () -> !isMaster(old));
-        await("the client knows the new master", () -> {
+        waitUntil("the old master follows", () -> !isMaster(old));
+        waitUntil("the client knows the new master", () -> {
             client.refreshPartitions();
             return !client.getPartitions()
                     .getPartitionByNodeId(successor.getNodeId())

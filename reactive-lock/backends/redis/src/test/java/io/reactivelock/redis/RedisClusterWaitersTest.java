@@ -1,10 +1,10 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.CLAIM;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.AclSetuserArgs;
@@ -170,7 +170,7 @@ class RedisClusterWaitersTest {
 
         get(holding.release("a", owner));
 
-        await(
+        waitUntil(
                 "the hand-off arrives",
                 () -> signals.stream()
                         .anyMatch(signal -> signal instanceof WaitSignal.HandOff handOff
@@ -188,7 +188,7 @@ class RedisClusterWaitersTest {
 
         get(holding.release("a", owner));
 
-        await("the next waiter has the lock", () -> get(next) instanceof Granted);
+        waitUntil("the next waiter has the lock", () -> get(next) instanceof Granted);
     }
 
     @Test
@@ -202,7 +202,7 @@ class RedisClusterWaitersTest {
 
         awaitTurn();
 
-        await("it has the lock", () -> get(waiting.enqueue(command(name, waiter, LONG), CHECK)) instanceof Granted);
+        waitUntil("it has the lock", () -> get(waiting.enqueue(command(name, waiter, LONG), CHECK)) instanceof Granted);
     }
 
     @Test
@@ -288,7 +288,7 @@ class RedisClusterWaitersTest {
 
         node.aclSetuser("default", AclSetuserArgs.Builder.removeCommand(CommandType.PUBLISH));
         try {
-            await("a heartbeat fails", () -> node.aclLog().size() > 0);
+            waitUntil("a heartbeat fails", () -> node.aclLog().size() > 0);
             awaitTurn();
         } finally {
             node.aclSetuser("default", AclSetuserArgs.Builder.addCommand(CommandType.PUBLISH));
@@ -317,11 +317,11 @@ class RedisClusterWaitersTest {
                 turn.complete(signal);
             }
         }));
-        await("it listens", () -> signals.contains(new WaitSignal.Recheck()));
+        waitUntil("it listens", () -> signals.contains(new WaitSignal.Recheck()));
     }
 
     private void awaitTurn() {
-        await("the waiter is woken", () -> signals.contains(new WaitSignal.Turn(waiter)));
+        waitUntil("the waiter is woken", () -> signals.contains(new WaitSignal.Turn(waiter)));
     }
 
     private void take(String name, Duration leaseTime) {

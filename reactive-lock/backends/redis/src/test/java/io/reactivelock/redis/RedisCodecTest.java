@@ -1,11 +1,11 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_16;
@@ -24,7 +24,7 @@ import io.reactivelock.testservers.RedisExtension;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -39,16 +39,12 @@ class RedisCodecTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 
+    @AutoClose
     private RedisFixture fixture;
 
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     static Stream<RedisCodec<String, String>> foreign() {

@@ -1,10 +1,10 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -85,7 +85,7 @@ class RedisConnectionTest {
                 .verify(PATIENCE);
 
         backend.close().block(PATIENCE);
-        await("no connection is left", () -> proxy.connections().isEmpty());
+        waitUntil("no connection is left", () -> proxy.connections().isEmpty());
     }
 
     @ParameterizedTest
@@ -163,7 +163,7 @@ class RedisConnectionTest {
         proxy.heal();
 
         closing.block(PATIENCE);
-        await("no connection is left", () -> proxy.connections().isEmpty());
+        waitUntil("no connection is left", () -> proxy.connections().isEmpty());
         attempt.dispose();
         running.dispose();
     }
@@ -180,7 +180,7 @@ class RedisConnectionTest {
 
         backend.close().block(PATIENCE);
 
-        await("no thread is left", () -> own.stream().noneMatch(Thread::isAlive));
+        waitUntil("no thread is left", () -> own.stream().noneMatch(Thread::isAlive));
     }
 
     private static Set<Thread> lettuceThreads() {

@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.lettuce.core.SetArgs;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.ForeignEntryContract;
@@ -38,7 +40,7 @@ class RedisContractTest
 
     @AfterEach
     void close() {
-        backend.close().block(RedisFixture.PATIENCE);
+        backend.close().block(PATIENCE);
         fixture.close();
     }
 

@@ -1,16 +1,17 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.DirectoryCalls.hold;
 import static io.reactivelock.redis.DirectoryCalls.pass;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.Permits;
 import io.reactivelock.spi.AcquireCommand;
@@ -64,7 +65,8 @@ class RedisDeclaredKeysTest {
         try (RedisServer server = RedisServer.start("cluster-enabled yes");
                 RedisFixture fixture = new RedisFixture(server)) {
             fixture.redis().clusterAddSlots(IntStream.range(0, 16_384).toArray());
-            await("the slots are served", () -> fixture.redis().clusterInfo().contains("cluster_state:ok"));
+            waitUntil(
+                    "the slots are served", () -> fixture.redis().clusterInfo().contains("cluster_state:ok"));
             List<Renewal> leases = IntStream.range(0, 20)
                     .mapToObj(i -> renewal("n" + i, holder()))
                     .toList();
@@ -120,7 +122,7 @@ class RedisDeclaredKeysTest {
 
     private static void contend(RedisFixture fixture, LockBackend backend, String name, Permits permits) {
         var queue = backend.waitQueue().orElseThrow();
-        List<Holder> holders = Stream.generate(RedisFixture::holder).limit(5).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(5).toList();
         Flux.fromIterable(holders)
                 .flatMap(holder -> queue.enqueue(new AcquireCommand(name, holder, LONG, 0, 1, permits), LONG))
                 .blockLast(PATIENCE);

@@ -1,16 +1,17 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.redis.DirectoryCalls.hold;
 import static io.reactivelock.redis.DirectoryCalls.pass;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
-import static io.reactivelock.redis.RedisFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.SetArgs;
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.Permits;
@@ -27,7 +28,7 @@ import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -44,7 +45,9 @@ class RedisDirectoryTest {
 
     private static final Duration LONG = Duration.ofMinutes(10);
 
+    @AutoClose
     private RedisFixture fixture;
+
     private LockDirectory locks;
     private LockBackend permits;
     private LockDirectory permitDirectory;
@@ -55,11 +58,6 @@ class RedisDirectoryTest {
         locks = fixture.backend.directory().orElseThrow();
         permits = fixture.backend.claimTime(Duration.ofMinutes(1)).permits().orElseThrow();
         permitDirectory = permits.directory().orElseThrow();
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @ParameterizedTest
@@ -197,7 +195,7 @@ class RedisDirectoryTest {
     @Test
     @DisplayName("O3: a revocation ends one hold of permits, and its release serves the waiters that fit")
     void revokesOneOfSeveralHoldsOfPermits() {
-        List<Holder> holders = Stream.generate(RedisFixture::holder).limit(6).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(6).toList();
         List<Integer> counts = List.of(1, 2, 1, 1, 1, 1);
         for (int i = 0; i < holders.size(); i++) {
             AcquireCommand command = new AcquireCommand("a", holders.get(i), LONG, 0, 1, new Permits(counts.get(i), 4));

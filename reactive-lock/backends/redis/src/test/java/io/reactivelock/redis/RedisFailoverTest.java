@@ -1,8 +1,8 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.await;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RenewalProbe.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -81,7 +81,7 @@ class RedisFailoverTest {
         Lease held = get(holders.acquire(REQUEST));
         Mono<Lease> waiting = waiters.acquire(REQUEST).cache();
         Disposable running = waiting.subscribe();
-        await("it waits", () -> master(m -> m.exists("lock:{a}:wait")) == 1);
+        waitUntil("it waits", () -> master(m -> m.exists("lock:{a}:wait")) == 1);
         replicated();
 
         failover.run();
@@ -90,7 +90,7 @@ class RedisFailoverTest {
         assertThat(held.isValid()).isTrue();
         long justRenewed =
                 RedisFixture.RETENTION.plus(LEASE_TIME).minusSeconds(1).toMillis();
-        await("the new master was notified", () -> master(m -> m.pttl("lock:{a}")) > justRenewed);
+        waitUntil("the new master was notified", () -> master(m -> m.pttl("lock:{a}")) > justRenewed);
         assertThat(get(held.release())).isTrue();
         Lease next = get(waiting);
         assertThat(next.token().value()).isGreaterThan(held.token().value());

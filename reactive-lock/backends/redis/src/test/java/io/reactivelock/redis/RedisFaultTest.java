@@ -1,13 +1,13 @@
 package io.reactivelock.redis;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
-import static io.reactivelock.redis.RedisFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -236,10 +236,10 @@ class RedisFaultTest implements NetworkFaultContract {
         Disposable attempt = backend.tryAcquire(new AcquireCommand("a", holder(), Duration.ofMillis(200), 0, 1))
                 .subscribe();
         proxy.whenRequestBytes(requests + 1).block(PATIENCE);
-        await("the lock was granted", () -> fixture.redis().exists(fixture.lockKey("a")) == 1);
+        waitUntil("the lock was granted", () -> fixture.redis().exists(fixture.lockKey("a")) == 1);
         attempt.dispose();
 
-        await("the lock is free", () -> !fixture.isHeld("a"));
+        waitUntil("the lock is free", () -> !fixture.isHeld("a"));
     }
 
     @Test

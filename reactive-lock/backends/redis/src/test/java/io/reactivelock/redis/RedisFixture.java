@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -25,15 +27,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A backend with its own key prefix, and a connection to inspect its keys. */
 final class RedisFixture implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration LEASE = Duration.ofMinutes(10);
 
     /** A waiter loses its place after three such intervals, and most tests never repeat its attempt. */
@@ -156,11 +154,6 @@ final class RedisFixture implements AutoCloseable {
                 .toList();
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     static AcquireCommand command(String name, Holder holder) {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
     }
@@ -179,28 +172,6 @@ final class RedisFixture implements AutoCloseable {
 
     boolean release(String name, Holder holder) {
         return get(backend.release(name, holder));
-    }
-
-    /** The token of a grant; any other answer fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        T value = mono.block(PATIENCE);
-        if (value == null) {
-            throw new AssertionError("completed empty");
-        }
-        return value;
-    }
-
-    /** Waits until the condition holds. */
-    static void await(String description, BooleanSupplier condition) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .filter(met -> met)
-                .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
-                .block();
     }
 
     /** Counts the commands that the server runs during the work, also inside scripts. */

@@ -1,11 +1,11 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -17,7 +17,7 @@ import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -34,16 +34,12 @@ class RedisHeartbeatTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 
+    @AutoClose
     private RedisFixture fixture;
 
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test
@@ -112,7 +108,7 @@ class RedisHeartbeatTest {
         fixture.redis().zadd(watched(), claimed.toNanos() / 1e3, fixture.lockKey("a"));
         Duration due = dueAt("a");
 
-        await("the heartbeat has looked", () -> {
+        waitUntil("the heartbeat has looked", () -> {
             beat();
             return dueAt("a").compareTo(due) > 0;
         });
@@ -133,7 +129,7 @@ class RedisHeartbeatTest {
             get(fixture.backend.renew(List.of(new Renewal(name, owner, SHORT))).next());
         }
         Duration due = dueAt("n249");
-        await("all have ended", () -> fixture.serverTime().compareTo(due) > 0);
+        waitUntil("all have ended", () -> fixture.serverTime().compareTo(due) > 0);
 
         beat();
 
@@ -215,7 +211,7 @@ class RedisHeartbeatTest {
     }
 
     private void awaitHeartbeatThatGrants(String name, Holder holder) {
-        await("it was handed on", () -> {
+        waitUntil("it was handed on", () -> {
             beat();
             return holder.equals(fixture.stored(name).holder());
         });

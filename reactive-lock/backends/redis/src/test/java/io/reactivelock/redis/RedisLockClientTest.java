@@ -1,8 +1,9 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisURI;
@@ -75,7 +76,7 @@ class RedisLockClientTest {
                                     });
                         }),
                         60)
-                .blockLast(Duration.ofMinutes(2));
+                .blockLast(PATIENCE);
 
         assertThat(counter[0]).isEqualTo(600);
         assertThat(tokens).hasSize(600).isSorted().doesNotHaveDuplicates();
@@ -95,7 +96,7 @@ class RedisLockClientTest {
             Lease held = get(locks.acquire(REQUEST));
             Mono<Lease> waiting = deaf.acquire(REQUEST).cache();
             Disposable running = waiting.subscribe();
-            RedisFixture.await("it waits", () -> fixture.redis().exists(fixture.waitKey("a")) == 1);
+            waitUntil("it waits", () -> fixture.redis().exists(fixture.waitKey("a")) == 1);
 
             held.release().block(PATIENCE);
 
@@ -137,7 +138,7 @@ class RedisLockClientTest {
                     .verify(PATIENCE);
 
             proxy.releaseReplies();
-            RedisFixture.await("the lock was released", () -> !fixture.isHeld("a"));
+            waitUntil("the lock was released", () -> !fixture.isHeld("a"));
             far.close().block(PATIENCE);
         }
     }
@@ -156,7 +157,7 @@ class RedisLockClientTest {
                     assertThat(e).isInstanceOf(LockBackendException.class);
                     assertThat(((LockBackendException) e).isTransient()).isTrue();
                 })
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
         client.close().block(PATIENCE);
     }
 
@@ -172,14 +173,14 @@ class RedisLockClientTest {
                                 .takeUntilOther(Mono.delay(Duration.ofNanos(10_000L * (i * 37 % 2_000)))),
                         100)
                 .count()
-                .block(Duration.ofMinutes(2));
+                .block(PATIENCE);
 
         assertThat(taken).isLessThan(3_000);
         // each of these queues behind the cancelled acquires
         Flux.range(0, 200)
                 .flatMap(i -> locks.acquire(LockRequest.of("n" + i)).flatMap(Lease::release), 200)
                 .blockLast(PATIENCE);
-        RedisFixture.await(
+        waitUntil(
                 "no lock and no queue is left",
                 () -> fixture.held().isEmpty()
                         && fixture.keys(fixture.prefix + ":*:wait").isEmpty());

@@ -1,6 +1,6 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 
 import io.lettuce.core.RedisURI;
 import io.reactivelock.spi.LockBackend;

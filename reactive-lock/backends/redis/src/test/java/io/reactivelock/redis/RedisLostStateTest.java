@@ -1,9 +1,10 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.CHECK;
-import static io.reactivelock.redis.RedisFixture.await;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -18,7 +19,7 @@ import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -35,16 +36,12 @@ class RedisLostStateTest {
 
     private static final Duration SHORT = Duration.ofMillis(200);
 
+    @AutoClose
     private RedisFixture fixture;
 
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @ParameterizedTest
@@ -57,7 +54,7 @@ class RedisLostStateTest {
         }
         // a client that has not subscribed so long after its attempt counts as dead
         Duration late = fixture.serverTime().plusMillis(1_100);
-        await("time passes", () -> fixture.serverTime().compareTo(late) > 0);
+        waitUntil("time passes", () -> fixture.serverTime().compareTo(late) > 0);
 
         AcquireCommand attempt = command("gpu", holder(), RedisFixture.LEASE, 2);
         LockBackend living = fixture.backend.permits().orElseThrow();
@@ -103,7 +100,7 @@ class RedisLostStateTest {
                 }
             }
             Holder last = holder();
-            await("the lock comes free after the loss of " + key + " behind step " + lostAfter, () -> {
+            waitUntil("the lock comes free after the loss of " + key + " behind step " + lostAfter, () -> {
                 AttemptResult result = get(queue.enqueue(command(name, last, SHORT, 1), CHECK));
                 return result instanceof Granted;
             });
@@ -118,7 +115,7 @@ class RedisLostStateTest {
         holders.forEach(each -> get(queue.enqueue(command("gpu", each, RedisFixture.LEASE, 1), CHECK)));
         assertThat(fixture.keys(fixture.prefix + "*")).hasSize(3);
 
-        holders.forEach(each -> queue.leave("gpu", each).block(RedisFixture.PATIENCE));
+        holders.forEach(each -> queue.leave("gpu", each).block(PATIENCE));
 
         assertThat(fixture.keys(fixture.prefix + "*")).containsExactly(fixture.lockKey("gpu") + ":permits");
     }

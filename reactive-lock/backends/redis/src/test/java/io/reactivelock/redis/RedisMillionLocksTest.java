@@ -1,8 +1,8 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
-import static io.reactivelock.redis.RedisFixture.token;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.ScriptOutputType;

@@ -1,7 +1,7 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 
 import io.lettuce.core.RedisClient;
 import io.reactivelock.spi.LockBackend;
@@ -51,7 +51,7 @@ class RedisMovedEndpointTest implements MovedEndpointContract {
                         .thenCancel()
                         .verify(PATIENCE);
                 backend.close().block(PATIENCE);
-                await(
+                waitUntil(
                         "old and new connections are closed",
                         () -> proxy.connections().isEmpty());
             } finally {
@@ -84,7 +84,7 @@ class RedisMovedEndpointTest implements MovedEndpointContract {
         @Override
         public InetSocketAddress failOver() {
             atMaster.redis().set("replicated", "yes");
-            await(
+            waitUntil(
                     "the replica is in sync",
                     () -> atReplica.redis().info("replication").contains("master_link_status:up")
                             && atReplica.redis().exists("replicated") == 1);

@@ -1,10 +1,10 @@
 package io.reactivelock.redis;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -95,7 +95,7 @@ class RedisOptionsTest {
                     assertThat(((LockBackendException) e).isOutcomeUnknown()).isTrue();
                     assertThat(e).hasMessageContaining("200 millisecond");
                 })
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
 
         backend.close().block(PATIENCE);
     }

@@ -1,7 +1,7 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisURI;
@@ -74,7 +74,7 @@ class RedisOutageTest {
         fail(500);
         long before = liveObjects();
         fail(4_000);
-        await("4,000 acquires leave fewer than 400 objects", () -> liveObjects() - before < 400);
+        waitUntil("4,000 acquires leave fewer than 400 objects", () -> liveObjects() - before < 400);
     }
 
     /** Counts the objects of this library and of Lettuce. The JVM collects garbage before it counts. */

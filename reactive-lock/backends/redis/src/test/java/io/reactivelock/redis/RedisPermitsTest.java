@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockQueueContract;
@@ -32,7 +34,7 @@ class RedisPermitsTest {
 
     @AfterEach
     void close() {
-        backend.close().block(RedisFixture.PATIENCE);
+        backend.close().block(PATIENCE);
         fixture.close();
     }
 

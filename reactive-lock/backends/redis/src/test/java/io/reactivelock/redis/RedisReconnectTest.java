@@ -1,11 +1,11 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
@@ -61,7 +61,7 @@ class RedisReconnectTest {
         backend = RedisLockBackend.create(client).keyPrefix(UUID.randomUUID().toString());
         backend.connect().block(PATIENCE);
         proxy.cut(Cut.FIN);
-        await("the client has noticed", () -> broken.get() == 3);
+        waitUntil("the client has noticed", () -> broken.get() == 3);
     }
 
     @AfterEach
@@ -76,7 +76,7 @@ class RedisReconnectTest {
     void opensAllConnectionsForAnAttempt() {
         assertThat(get(backend.tryAcquire(command("a", holder())))).isInstanceOf(Granted.class);
 
-        await("the other connections follow", () -> proxy.connections().size() == 3);
+        waitUntil("the other connections follow", () -> proxy.connections().size() == 3);
     }
 
     @Test

@@ -1,11 +1,11 @@
 package io.reactivelock.redis;
 
 import static io.reactivelock.Answers.untilAnswered;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -124,7 +124,7 @@ class RedisRenewalConnectionTest {
     void aSilentCommandConnectionDelaysNoRenewal() {
         LockClient locks = LockClient.create(RedisLockBackend.create(client));
         List<Lease> leases = leases(locks);
-        await("both are open", () -> proxy.connections().size() == 2);
+        waitUntil("both are open", () -> proxy.connections().size() == 2);
         TcpFaults commands = proxy.connections().get(0);
 
         commands.holdReplies();
@@ -160,7 +160,7 @@ class RedisRenewalConnectionTest {
                 .flatMap(Lease::release)
                 .doFinally(end -> released.countDown())
                 .subscribe();
-        await("a subscriber blocks", () -> blocked.get() != null);
+        waitUntil("a subscriber blocks", () -> blocked.get() != null);
         assertThat(blocked.get()).startsWith("lettuce-");
         try {
             check.run();

@@ -1,11 +1,11 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -158,7 +158,7 @@ class RedisReplayTest {
         CompletableFuture<?> attempt = backend.replicas(1, Duration.ofMillis(1))
                 .tryAcquire(command("a", holder))
                 .toFuture();
-        await("the lock was granted", () -> fixture.isHeld("a"));
+        waitUntil("the lock was granted", () -> fixture.isHeld("a"));
         demote();
         proxy.heal();
 
@@ -179,7 +179,7 @@ class RedisReplayTest {
     private LockBackendException repeat(Mono<?> call, BooleanSupplier hasEffect, Runnable refuse) {
         proxy.holdReplies();
         CompletableFuture<?> result = call.toFuture();
-        await("the call has its effect", hasEffect);
+        waitUntil("the call has its effect", hasEffect::getAsBoolean);
         refuse.run();
         proxy.cut(Cut.FIN);
         proxy.heal();

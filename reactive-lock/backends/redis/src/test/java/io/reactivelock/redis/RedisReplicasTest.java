@@ -1,15 +1,15 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.DirectoryCalls.hold;
 import static io.reactivelock.redis.DirectoryCalls.names;
 import static io.reactivelock.redis.DirectoryCalls.pass;
 import static io.reactivelock.redis.DirectoryCalls.steps;
 import static io.reactivelock.redis.RedisFixture.CHECK;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -58,7 +58,8 @@ class RedisReplicasTest {
         master = RedisServer.start();
         replica = RedisServer.start("replicaof " + master.host() + " " + master.port());
         fixture = new RedisFixture(master);
-        await("the replica follows", () -> fixture.redis().info("replication").contains("state=online"));
+        waitUntil(
+                "the replica follows", () -> fixture.redis().info("replication").contains("state=online"));
     }
 
     @AfterEach
@@ -135,7 +136,7 @@ class RedisReplicasTest {
                 })
                 .verify(PATIENCE);
 
-        await("the grant was released", () -> !fixture.isHeld("a"));
+        waitUntil("the grant was released", () -> !fixture.isHeld("a"));
         locks.close().block(PATIENCE);
     }
 
@@ -155,7 +156,7 @@ class RedisReplicasTest {
             RedisFixture.resume(replica);
 
             assertThatThrownBy(() -> attempt.block(PATIENCE)).isInstanceOf(LockBackendException.class);
-            await("the grant was released", () -> !fixture.isHeld("a"));
+            waitUntil("the grant was released", () -> !fixture.isHeld("a"));
         } finally {
             RedisFixture.resume(replica);
         }
@@ -217,7 +218,7 @@ class RedisReplicasTest {
     }
 
     private void awaitWait() {
-        await(
+        waitUntil(
                 "the server waits for the replica",
                 () -> fixture.redis().clientList().contains("cmd=wait"));
     }

@@ -1,10 +1,10 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -37,7 +37,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -62,6 +62,8 @@ class RedisReshardTest {
     private final Set<Class<?>> redirections = ConcurrentHashMap.newKeySet();
     private final Holder owner = holder();
     private int to;
+
+    @AutoClose("dispose")
     private Disposable watching;
 
     @BeforeAll
@@ -89,11 +91,6 @@ class RedisReshardTest {
                 .ofType(RedirectionEventSupport.class)
                 .filter(event -> event.getSlot() == slot(name))
                 .subscribe(event -> redirections.add(event.getClass()));
-    }
-
-    @AfterEach
-    void stopWatching() {
-        watching.dispose();
     }
 
     private static int slot(String name) {
@@ -127,16 +124,16 @@ class RedisReshardTest {
         Lease held = get(holders.acquire(request));
         Mono<Lease> waiting = waiters.acquire(request.waitTime(PATIENCE)).cache();
         Disposable running = waiting.subscribe();
-        await("it waits", () -> connection.sync().exists("lock:{" + name + "}:wait") == 1);
+        waitUntil("it waits", () -> connection.sync().exists("lock:{" + name + "}:wait") == 1);
 
         SlotMove move = cluster.beginMove(slot(name), to);
         RenewalProbe.await(held);
         move.moveKeys();
         // a renewal that was under way may still be answered by the old node
-        await("a renewal is sent on", () -> redirections.contains(AskRedirectionEvent.class));
+        waitUntil("a renewal is sent on", () -> redirections.contains(AskRedirectionEvent.class));
         RenewalProbe.await(held);
         move.finish();
-        await("a renewal finds the new node", () -> redirections.contains(MovedRedirectionEvent.class));
+        waitUntil("a renewal finds the new node", () -> redirections.contains(MovedRedirectionEvent.class));
         RenewalProbe.await(held);
 
         assertThat(get(held.release())).isTrue();
@@ -238,7 +235,7 @@ class RedisReshardTest {
         move.moveKeys();
         Mono<Lease> acquiring = holders.acquire(request).cache();
         Disposable running = acquiring.subscribe();
-        await("it is redirected", () -> redirections.contains(AskRedirectionEvent.class));
+        waitUntil("it is redirected", () -> redirections.contains(AskRedirectionEvent.class));
 
         move.finish();
 
@@ -256,7 +253,7 @@ class RedisReshardTest {
         move.moveKeys();
         Mono<Boolean> releasing = held.release().cache();
         Disposable running = releasing.subscribe();
-        await("it is redirected", () -> redirections.contains(AskRedirectionEvent.class));
+        waitUntil("it is redirected", () -> redirections.contains(AskRedirectionEvent.class));
 
         move.finish();
 

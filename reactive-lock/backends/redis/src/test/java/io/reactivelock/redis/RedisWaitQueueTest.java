@@ -1,15 +1,15 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.redis.RedisFixture.CHECK;
 import static io.reactivelock.redis.RedisFixture.CLAIM;
 import static io.reactivelock.redis.RedisFixture.LEASE;
-import static io.reactivelock.redis.RedisFixture.PATIENCE;
-import static io.reactivelock.redis.RedisFixture.await;
 import static io.reactivelock.redis.RedisFixture.command;
-import static io.reactivelock.redis.RedisFixture.get;
-import static io.reactivelock.redis.RedisFixture.holder;
 import static io.reactivelock.redis.RedisFixture.renewal;
-import static io.reactivelock.redis.RedisFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -30,7 +30,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -47,16 +47,12 @@ class RedisWaitQueueTest {
     @RegisterExtension
     static final RedisExtension REDIS = new RedisExtension();
 
+    @AutoClose
     private RedisFixture fixture;
 
     @BeforeEach
     void open() {
         fixture = new RedisFixture(REDIS.server());
-    }
-
-    @AfterEach
-    void close() {
-        fixture.close();
     }
 
     @Test
@@ -295,7 +291,7 @@ class RedisWaitQueueTest {
         assertThat(told.checkAfter()).isEqualTo(Duration.ofMillis(10));
         fixture.enqueue("a", alive);
         Duration silent = fixture.serverTime().plusMillis(30);
-        await("it was silent for too long", () -> fixture.serverTime().compareTo(silent) > 0);
+        waitUntil("it was silent for too long", () -> fixture.serverTime().compareTo(silent) > 0);
 
         assertThat(handOff(() -> fixture.release("a", owner)).holder()).isEqualTo(alive);
     }
@@ -437,7 +433,7 @@ class RedisWaitQueueTest {
                 .thenCancel()
                 .verify(PATIENCE);
 
-        await("no channel is left", () -> channels().isEmpty());
+        waitUntil("no channel is left", () -> channels().isEmpty());
     }
 
     @Test

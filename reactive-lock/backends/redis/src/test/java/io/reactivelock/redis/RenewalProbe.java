@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.Lease;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
@@ -9,9 +11,6 @@ import reactor.core.scheduler.Schedulers;
 
 /** Watches the renewals of leases from outside. */
 final class RenewalProbe {
-    /** Long enough for a failover. */
-    static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private RenewalProbe() {}
 
     /** Waits for the next successful renewal. A lost lease fails at once, so that it does not look like a hang. */

@@ -1,6 +1,6 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.redis.RedisFixture.await;
+import static io.reactivelock.Waiting.waitUntil;
 
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.reactivelock.Holder;
@@ -99,12 +99,12 @@ final class SteppedClusterQueue implements WaitQueue {
     }
 
     void awaitWaiters(int count) {
-        await("the client listens, and its waiters are queued", () -> listens && isQuiet.size() == count);
+        waitUntil("the client listens, and its waiters are queued", () -> listens && isQuiet.size() == count);
         awaitReplies();
     }
 
     void awaitReplies() {
-        await("each attempt has its reply", () -> unanswered.get() == 0);
+        waitUntil("each attempt has its reply", () -> unanswered.get() == 0);
     }
 
     /** Runs the renewals of the awaited leases, and waits until each quiet waiter has heard of them. */
@@ -112,7 +112,7 @@ final class SteppedClusterQueue implements WaitQueue {
         noticed.clear();
         Map<Holder, Boolean> before = Map.copyOf(isQuiet);
         renewals.run();
-        await(
+        waitUntil(
                 "each quiet waiter has its notice",
                 () -> before.entrySet().stream()
                         .allMatch(waiter -> !waiter.getValue() || noticed.contains(waiter.getKey())));

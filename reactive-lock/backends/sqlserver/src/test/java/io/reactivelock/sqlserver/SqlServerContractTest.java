@@ -1,5 +1,7 @@
 package io.reactivelock.sqlserver;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.ConnectionFactories;
@@ -33,12 +35,12 @@ class SqlServerContractTest implements LockListingContract, ShortLivedProcessCon
                 .maxSize(16)
                 .build());
         backend = SqlServerLockBackend.create(pool);
-        Mono.when(backend.createSchema(), backend.createSchema()).block(Duration.ofMinutes(2));
+        Mono.when(backend.createSchema(), backend.createSchema()).block(PATIENCE);
     }
 
     @AfterAll
     static void close() {
-        pool.close().block(Duration.ofMinutes(2));
+        pool.close().block(PATIENCE);
     }
 
     @Override

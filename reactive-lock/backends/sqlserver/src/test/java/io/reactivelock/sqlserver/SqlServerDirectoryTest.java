@@ -1,5 +1,6 @@
 package io.reactivelock.sqlserver;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.sqlserver.StoredBytes.bytes;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,7 +32,6 @@ import reactor.core.publisher.Mono;
 @DisplayName("The directory, with the real driver on scripted replies,")
 @Tag("full")
 class SqlServerDirectoryTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final long SECOND = 1_000_000;
     private static final long NOW = 100 * SECOND;
 

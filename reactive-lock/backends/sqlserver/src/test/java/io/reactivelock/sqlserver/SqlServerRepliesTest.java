@@ -1,5 +1,6 @@
 package io.reactivelock.sqlserver;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,8 +36,6 @@ import reactor.core.publisher.Mono;
 @DisplayName("The backend, with the real driver on scripted replies,")
 @Tag("full")
 class SqlServerRepliesTest implements MovedEndpointContract {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final List<ConnectionPool> pools = new CopyOnWriteArrayList<>();
     private final List<String> sent = new CopyOnWriteArrayList<>();
     private volatile Consumer<Exchange> script = exchange -> {};

@@ -1,11 +1,11 @@
 package io.reactivelock.zookeeper;
 
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.call;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -155,7 +155,7 @@ class PlaceTest {
         Mono<Void> left = started(backend.leave(name, waiter.holder()));
 
         assertThat(sent).containsExactly("create", "children");
-        await("the node exists", () -> nodes().size() == 1);
+        waitUntil("the node exists", () -> nodes().size() == 1);
         proxy.cut(Cut.RESET);
         left.block(PATIENCE);
         assertThat(nodes()).isEmpty();
@@ -184,7 +184,7 @@ class PlaceTest {
         AcquireCommand trying = request(0);
         proxy.connections().forEach(TcpFaults::swallowReplies);
         Mono<AttemptResult> lost = started(backend.enqueue(trying, PATIENCE).onErrorComplete());
-        await("the node exists", () -> nodes().size() == 2);
+        waitUntil("the node exists", () -> nodes().size() == 2);
         proxy.cut(Cut.RESET);
         lost.block(PATIENCE);
 
@@ -239,7 +239,7 @@ class PlaceTest {
         proxy.holdReplies();
 
         Mono<RenewalResult> renewal = started(renewBriefly(held));
-        await("the lease has ended", () -> nodes().isEmpty());
+        waitUntil("the lease has ended", () -> nodes().isEmpty());
         proxy.releaseReplies();
 
         assertThat(get(renewal)).isEqualTo(new RenewalResult.Renewed(held.holder(), BRIEF));
@@ -249,7 +249,7 @@ class PlaceTest {
     @DisplayName("C10: a short renewal succeeds although its lease ends before the request is sent")
     void confirmsARenewalThatEndsBeforeItsRequest() {
         AcquireCommand held = enqueue(backend, 0);
-        beforeNextMulti.set(() -> await("the lease has ended", () -> nodes().isEmpty()));
+        beforeNextMulti.set(() -> waitUntil("the lease has ended", () -> nodes().isEmpty()));
 
         assertThat(get(renewBriefly(held))).isEqualTo(new RenewalResult.Renewed(held.holder(), BRIEF));
     }
@@ -263,7 +263,7 @@ class PlaceTest {
         sent.clear();
 
         Mono<RenewalResult> renewal = started(renewBriefly(held));
-        await("the lease has ended", () -> sent.contains("delete"));
+        waitUntil("the lease has ended", () -> sent.contains("delete"));
         proxy.releaseReplies();
 
         assertThat(get(renewal)).isEqualTo(new RenewalResult.Lost(held.holder()));

@@ -1,7 +1,7 @@
 package io.reactivelock.zookeeper;
 
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -74,7 +74,7 @@ class ZooKeeperBadInputTest {
                 .isInstanceOf(error)
                 .hasMessageContaining(why);
         client.close().block(PATIENCE);
-        await(
+        waitUntil(
                 "the counts are back at " + before,
                 () -> resourceCounts().entrySet().stream()
                         .allMatch(now -> now.getValue() <= before.getOrDefault(now.getKey(), 0L)));

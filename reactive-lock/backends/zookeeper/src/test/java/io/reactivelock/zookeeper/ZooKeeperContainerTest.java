@@ -1,9 +1,9 @@
 package io.reactivelock.zookeeper;
 
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spi.AcquireCommand;

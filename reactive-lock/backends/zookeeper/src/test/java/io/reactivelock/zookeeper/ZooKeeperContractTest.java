@@ -1,5 +1,8 @@
 package io.reactivelock.zookeeper;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -65,7 +68,7 @@ class ZooKeeperContractTest
 
     @AfterAll
     static void close() {
-        backend.close().block(ZooKeeperFixture.PATIENCE);
+        backend.close().block(PATIENCE);
         fixture.close();
     }
 
@@ -122,8 +125,8 @@ class ZooKeeperContractTest
     @DisplayName("O3: a revoked lock outlasts its operator and its remaining time, and then becomes free by itself")
     public void freesARevokedLockAtTheEndOfItsLease() {
         String name = LockBackendContract.newName();
-        time().await(backend.tryAcquire(new AcquireCommand(
-                name, ZooKeeperFixture.holder(), SESSION.multipliedBy(2).dividedBy(3), 0, 1)));
+        time().await(backend.tryAcquire(
+                new AcquireCommand(name, holder(), SESSION.multipliedBy(2).dividedBy(3), 0, 1)));
         ZooKeeperLockBackend operator = ZooKeeperLockBackend.create(
                 (timeout, watcher) -> new ZooKeeper(ZOOKEEPER.ensemble().connectString(), 4_000, watcher));
         LockDirectory directory = operator.directory().orElseThrow();
@@ -140,7 +143,7 @@ class ZooKeeperContractTest
                 .then(operator.close())
                 .thenReturn(true));
 
-        ZooKeeperFixture.await("a free lock", () -> fixture.nodes(name).isEmpty());
+        waitUntil("a free lock", () -> fixture.nodes(name).isEmpty());
         assertThat(Duration.ofNanos(time().nanos() - before)).isGreaterThanOrEqualTo(hold.remaining());
     }
 

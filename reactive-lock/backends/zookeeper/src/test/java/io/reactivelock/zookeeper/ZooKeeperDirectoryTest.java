@@ -1,10 +1,10 @@
 package io.reactivelock.zookeeper;
 
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -91,7 +91,7 @@ class ZooKeeperDirectoryTest {
         assertThat(get(Mono.fromFuture(lost))).isEqualTo(holder);
         String standIn = firstPath(hold.standIn());
         DataTree tree = standalone.server.getZKDatabase().getDataTree();
-        await("the waiter's reaction", () -> tree.getWatchesByPath().hasSessions(standIn) || signals.size() > 1);
+        waitUntil("the waiter's reaction", () -> tree.getWatchesByPath().hasSessions(standIn) || signals.size() > 1);
         assertThat(signals).hasOnlyElementsOfType(WaitSignal.Recheck.class);
         listening.dispose();
     }

@@ -1,13 +1,13 @@
 package io.reactivelock.zookeeper;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.CHECK;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.LEASE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.command;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;
@@ -31,7 +31,7 @@ class ZooKeeperEnsembleTest {
     @DisplayName("A9, D1: a lock keeps its one holder when the leader dies, and no lock is granted without a quorum")
     void keepsLocksThroughAFailoverAndGrantsNoneWithoutAQuorum() {
         try (ZooKeeperEnsemble servers = ZooKeeperEnsemble.start(3)) {
-            await("a leader", () -> servers.leader().isPresent());
+            waitUntil("a leader", () -> servers.leader().isPresent());
             ZooKeeperLockBackend backend = ZooKeeperLockBackend.create(servers.connectString());
             ZooKeeperLockBackend other = ZooKeeperLockBackend.create(servers.connectString());
             Holder holder = holder();

@@ -1,12 +1,12 @@
 package io.reactivelock.zookeeper;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.CHECK;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.command;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -77,7 +77,7 @@ class ZooKeeperEnvironmentTest {
         assertThat(get(backend.release("once", first))).isTrue();
         assertThat(get(backend.release("raised", raising))).isTrue();
 
-        await("the container is gone", () -> !locks().contains("once"));
+        waitUntil("the container is gone", () -> !locks().contains("once"));
 
         assertThat(locks()).contains("raised");
         assertThat(token(get(backend.tryAcquire(command("raised", holder()))))).isEqualTo((1L << 60) + 2);

@@ -1,11 +1,11 @@
 package io.reactivelock.zookeeper;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.CHECK;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.LEASE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.command;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.Holder;

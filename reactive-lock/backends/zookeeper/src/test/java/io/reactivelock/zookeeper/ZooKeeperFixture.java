@@ -1,26 +1,20 @@
 package io.reactivelock.zookeeper;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.testservers.ZooKeeperEnsemble;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.BooleanSupplier;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
-import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A separate handle that lets a test read and change the backend's nodes. */
 final class ZooKeeperFixture implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final Duration CHECK = Duration.ofSeconds(1);
     static final Duration LEASE = Duration.ofSeconds(30);
 
@@ -30,7 +24,7 @@ final class ZooKeeperFixture implements AutoCloseable {
     ZooKeeperFixture(ZooKeeperEnsemble ensemble) {
         this.ensemble = ensemble;
         admin = call(() -> new ZooKeeper(ensemble.connectString(), 60_000, event -> {}));
-        await("a connection", () -> admin.getState().isConnected());
+        waitUntil("a connection", () -> admin.getState().isConnected());
         try {
             admin.create(LockQueue.ROOT, new byte[0], ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
         } catch (KeeperException.NodeExistsException e) {
@@ -81,32 +75,8 @@ final class ZooKeeperFixture implements AutoCloseable {
         call(() -> admin.create(path, data.getBytes(UTF_8), ZooDefs.Ids.OPEN_ACL_UNSAFE, mode));
     }
 
-    static Holder holder() {
-        ThreadLocalRandom random = ThreadLocalRandom.current();
-        return new Holder(random.nextLong(), random.nextLong());
-    }
-
     static AcquireCommand command(String name, Holder holder) {
         return new AcquireCommand(name, holder, LEASE, 0, 1);
-    }
-
-    /** Returns the token of a grant. Any other result fails the test. */
-    static long token(AttemptResult result) {
-        return ((AttemptResult.Granted) result).token();
-    }
-
-    static <T> T get(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE), "completed empty");
-    }
-
-    /** Waits until the condition holds. */
-    static void await(String description, BooleanSupplier condition) {
-        Mono.fromSupplier(condition::getAsBoolean)
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(met -> met)
-                .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(5), Schedulers.boundedElastic()))
-                .timeout(PATIENCE, Mono.error(new AssertionError("not within " + PATIENCE + ": " + description)))
-                .block();
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.reactivelock.zookeeper;
 
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
+import static io.reactivelock.Waiting.waitUntil;
 
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.MovedEndpointContract;
@@ -35,7 +35,7 @@ class ZooKeeperMovedEndpointTest implements MovedEndpointContract {
     @Override
     public Deployment deploy(OldServer old) {
         ZooKeeperEnsemble servers = ZooKeeperEnsemble.start(2, Map.of("syncLimit", "240"));
-        await("a leader", () -> servers.leader().isPresent());
+        waitUntil("a leader", () -> servers.leader().isPresent());
         return new Deployment() {
             @Override
             public InetSocketAddress first() {

@@ -1,16 +1,17 @@
 package io.reactivelock.zookeeper;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.zookeeper.WriteBatcher.MAX_IN_FLIGHT;
 import static io.reactivelock.zookeeper.WriteBatcher.MAX_WRITES;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.call;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -127,7 +128,7 @@ class ZooKeeperRequestsTest {
         AcquireCommand first = request(NAME);
         Mono<Holder> lost = started(backend.losses().next());
         get(enqueue(backend, first));
-        await(
+        waitUntil(
                 "the lease is watched",
                 () -> server.server
                         .getZKDatabase()
@@ -149,7 +150,7 @@ class ZooKeeperRequestsTest {
 
         List<AttemptResult> grants = together(commands, command -> enqueue(backend, command));
 
-        assertThat(grants.stream().map(ZooKeeperFixture::token))
+        assertThat(grants.stream().map(Grants::token))
                 .containsExactlyElementsOf(names.stream().map(this::creation).toList());
         assertThat(transactionsSent()).isEqualTo(MAX_IN_FLIGHT + 2);
         sent.clear();
@@ -206,7 +207,7 @@ class ZooKeeperRequestsTest {
                 .skip(MAX_IN_FLIGHT)
                 .collectList());
         proxy.releaseReplies();
-        await(
+        waitUntil(
                 "the batch is committed",
                 () -> call(() -> admin.exists(container(names.get(MAX_IN_FLIGHT)), false) != null));
 

@@ -1,17 +1,18 @@
 package io.reactivelock.zookeeper;
 
+import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.CHECK;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.LEASE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.PATIENCE;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.call;
 import static io.reactivelock.zookeeper.ZooKeeperFixture.command;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.get;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.holder;
-import static io.reactivelock.zookeeper.ZooKeeperFixture.token;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -66,7 +67,7 @@ class ZooKeeperSessionTest {
     void close() {
         backend.close().block(PATIENCE);
         fixture.close();
-        await(
+        waitUntil(
                 "all handles are closed",
                 () -> handles.stream().noneMatch(handle -> handle.getState().isAlive()));
     }
@@ -84,7 +85,7 @@ class ZooKeeperSessionTest {
                     event -> {},
                     handle.getSessionId(),
                     handle.getSessionPasswd());
-            await("the session moved", () -> second.getState().isConnected());
+            waitUntil("the session moved", () -> second.getState().isConnected());
             second.close();
             return true;
         });
@@ -93,8 +94,7 @@ class ZooKeeperSessionTest {
     @Test
     @DisplayName("B7: an expired session loses all its leases at once, and the next call opens a new session")
     void losesAllLeasesWithTheSession() {
-        List<Holder> holders =
-                Stream.generate(ZooKeeperFixture::holder).limit(20).toList();
+        List<Holder> holders = Stream.generate(Grants::holder).limit(20).toList();
         Queue<Holder> lost = new ConcurrentLinkedQueue<>();
         Disposable listening = backend.losses().subscribe(lost::add);
         List<Long> tokens = holders.stream()
@@ -102,7 +102,7 @@ class ZooKeeperSessionTest {
                 .toList();
 
         expire();
-        await("all losses are reported", () -> lost.size() == holders.size());
+        waitUntil("all losses are reported", () -> lost.size() == holders.size());
         listening.dispose();
 
         assertThat(lost).containsExactlyInAnyOrderElementsOf(holders);
@@ -155,7 +155,7 @@ class ZooKeeperSessionTest {
         expire(both.get(1));
 
         assertThat(get(recheck)).isEqualTo(new WaitSignal.Recheck());
-        await("only the holder's node is left", () -> fixture.nodes(name).size() == 1);
+        waitUntil("only the holder's node is left", () -> fixture.nodes(name).size() == 1);
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
         assertThat(get(backend.release(name, first))).isTrue();
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Granted.class);
@@ -181,7 +181,7 @@ class ZooKeeperSessionTest {
 
         expire();
 
-        await("only the holder's node is left", () -> fixture.nodes(name).size() == 1);
+        waitUntil("only the holder's node is left", () -> fixture.nodes(name).size() == 1);
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Queued.class);
         assertThat(get(other.release(name, first))).isTrue();
         assertThat(get(backend.enqueue(command(name, waiter), CHECK))).isInstanceOf(Granted.class);
@@ -200,7 +200,7 @@ class ZooKeeperSessionTest {
 
         backend.close().block(PATIENCE);
 
-        await("the node has changed", () -> !seen.isEmpty());
+        waitUntil("the node has changed", () -> !seen.isEmpty());
         assertThat(seen).containsExactly(EventType.NodeDataChanged);
         assertThat(fixture.nodes(name)).isEqualTo(nodes);
         Stat left = call(() -> fixture.admin.exists(path, false));
@@ -283,18 +283,18 @@ class ZooKeeperSessionTest {
                 .subscribe(signals::add);
 
         assertThat(get(backend.release(name, first))).isTrue();
-        await("the second has a signal", () -> !signals.isEmpty());
+        waitUntil("the second has a signal", () -> !signals.isEmpty());
         assertThat(signals.remove()).isEqualTo(new WaitSignal.Turn(second));
         assertThat(token(get(backend.enqueue(command(name, second), CHECK)))).isLessThan(1L << 60);
 
         assertThat(get(backend.release(name, second))).isTrue();
-        await("the third has a signal", () -> !signals.isEmpty());
+        waitUntil("the third has a signal", () -> !signals.isEmpty());
         assertThat(signals.remove()).isEqualTo(new WaitSignal.Turn(third));
         get(backend.enqueue(command(name, fourth), CHECK)); // sees a queue in which no token was raised
         assertThat(token(get(backend.enqueue(raising, CHECK)))).isGreaterThan(1L << 60);
 
         assertThat(get(backend.release(name, third))).isTrue();
-        await("the fourth has a signal", () -> !signals.isEmpty());
+        waitUntil("the fourth has a signal", () -> !signals.isEmpty());
         assertThat(signals).containsOnly(new WaitSignal.Turn(fourth));
         assertThat(token(get(backend.enqueue(command(name, fourth), CHECK)))).isGreaterThan((1L << 60) + 1);
         listening.dispose();
@@ -311,7 +311,7 @@ class ZooKeeperSessionTest {
                         32)
                 .blockLast(PATIENCE);
 
-        await(
+        waitUntil(
                 "all nodes are gone",
                 () -> Stream.iterate(0, i -> i < 20, i -> i + 1)
                         .allMatch(i -> fixture.nodes(name + i).isEmpty()));
@@ -329,7 +329,7 @@ class ZooKeeperSessionTest {
 
         fixture.removeNodes(name);
 
-        await("no watch is left", () -> watchesOf(name) == 0);
+        waitUntil("no watch is left", () -> watchesOf(name) == 0);
     }
 
     private long watchesOf(String lockName) {

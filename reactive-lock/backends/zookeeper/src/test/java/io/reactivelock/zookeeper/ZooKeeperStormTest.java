@@ -1,6 +1,6 @@
 package io.reactivelock.zookeeper;
 
-import static io.reactivelock.zookeeper.ZooKeeperFixture.await;
+import static io.reactivelock.Waiting.waitUntil;
 
 import io.reactivelock.testkit.LockStorm;
 import io.reactivelock.testservers.TcpProxy;
@@ -23,7 +23,7 @@ class ZooKeeperStormTest {
     void keepsLocksExclusiveWhileServersFail() {
         LockStorm storm = new LockStorm(Duration.ofSeconds(3), Duration.ofMillis(10));
         try (ZooKeeperEnsemble servers = ZooKeeperEnsemble.start(3)) {
-            await("a leader", () -> servers.leader().isPresent());
+            waitUntil("a leader", () -> servers.leader().isPresent());
             List<TcpProxy> proxies = servers.members().stream()
                     .map(address -> address.split(":", -1))
                     .map(address -> TcpProxy.to(address[0], Integer.parseInt(address[1])))

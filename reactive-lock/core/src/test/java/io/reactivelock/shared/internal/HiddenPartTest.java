@@ -6,22 +6,22 @@ import static io.reactivelock.shared.internal.ForeignMember.method;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LogCapture;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.zip.CRC32;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The reach into another library, for which classes of Java and of this library stand in. */
 @ChangesJvm("replaces the loggers")
 class HiddenPartTest {
     private static final ForeignType LISTS = named("java.util.ArrayList");
 
-    private final TestLogger log = new TestLogger();
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
 
     /** Each test has its own advice, because a warning appears once in a JVM. */
     private final HiddenPart part = new HiddenPart("its size", "it may overflow", "Check " + UUID.randomUUID());
@@ -30,11 +30,6 @@ class HiddenPartTest {
 
     private static ForeignType named(String... names) {
         return new ForeignType(member -> member.setAccessible(true), names);
-    }
-
-    @BeforeEach
-    void listen() {
-        Loggers.useCustomLoggers(name -> log);
     }
 
     @Test

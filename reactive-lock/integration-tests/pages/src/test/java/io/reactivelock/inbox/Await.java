@@ -1,6 +1,6 @@
 package io.reactivelock.inbox;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import java.util.concurrent.Callable;
@@ -11,13 +11,11 @@ final class Await {
 
     private Await() {}
 
-    static void until(String what, Callable<Boolean> condition) throws Exception {
-        long start = System.nanoTime();
-        while (!condition.call()) {
-            assertThat(Duration.ofNanos(System.nanoTime() - start))
-                    .as("the wait for %s", what)
-                    .isLessThan(LIMIT);
-            Thread.sleep(50);
-        }
+    static void until(String what, Callable<Boolean> condition) {
+        await(what)
+                .atMost(LIMIT)
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .until(condition);
     }
 }

@@ -23,7 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -31,7 +31,9 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class LockMetricsTest {
     private static final LockRequest REQUEST = LockRequest.of("order:1").leaseTime(ofSeconds(30));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
     private final FaultyLockBackend network = FaultyLockBackend.around(server, time);
     private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -42,11 +44,6 @@ class LockMetricsTest {
     private LockClient client(LockObserver observer) {
         return LockClient.create(
                 network, LockClientOptions.defaults().scheduler(time).observer(observer));
-    }
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
     }
 
     private Disposable acquire(LockClient from) {

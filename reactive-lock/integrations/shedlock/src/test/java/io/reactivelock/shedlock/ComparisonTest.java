@@ -1,7 +1,7 @@
 package io.reactivelock.shedlock;
 
-import static io.reactivelock.shedlock.Jobs.PATIENCE;
-import static io.reactivelock.shedlock.Jobs.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.shedlock.Jobs.job;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
@@ -255,7 +255,7 @@ class ComparisonTest {
         assertThat(instance.runs(job(name))).isTrue();
         SimpleLock slow = instance.provider().lock(job(name, atMost, ZERO)).orElseThrow();
         long start = System.nanoTime();
-        await(PATIENCE, () -> System.nanoTime() - start > atMost.plusMillis(100).toNanos());
+        waitUntil(() -> System.nanoTime() - start > atMost.plusMillis(100).toNanos());
 
         assertThat(rival.runs(job(name))).isEqualTo(kind == Kind.JDBC);
         slow.unlock();

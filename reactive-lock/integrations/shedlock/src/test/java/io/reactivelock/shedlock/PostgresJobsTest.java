@@ -1,7 +1,7 @@
 package io.reactivelock.shedlock;
 
-import static io.reactivelock.shedlock.Jobs.PATIENCE;
-import static io.reactivelock.shedlock.Jobs.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.shedlock.Jobs.job;
 import static io.reactivelock.shedlock.ReactiveLockProvider.currentLease;
 import static java.time.Duration.ZERO;
@@ -256,7 +256,7 @@ class PostgresJobsTest {
         String control = Database.resource();
         assertThat(oldProvider("new").lock(job(control, ofSeconds(18), ZERO))).isPresent();
 
-        await(PATIENCE, () -> {
+        waitUntil(() -> {
             assertThat(runs(old, job(name))).isFalse();
             return runs(old, job(control));
         });

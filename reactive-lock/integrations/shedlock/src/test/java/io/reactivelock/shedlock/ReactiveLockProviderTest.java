@@ -1,5 +1,6 @@
 package io.reactivelock.shedlock;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.shedlock.Jobs.job;
 import static io.reactivelock.shedlock.ReactiveLockProvider.currentLease;
 import static java.time.Duration.ZERO;
@@ -46,7 +47,7 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import net.javacrumbs.shedlock.support.LockException;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -55,17 +56,14 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The provider for ShedLock, in virtual time")
 class ReactiveLockProviderTest {
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final InMemoryLockBackend store = InMemoryLockBackend.create(time);
     private final FaultyLockBackend network = FaultyLockBackend.around(store.anotherClient(), time);
     private final LockClient locks = client(network);
     private final ReactiveLockProvider provider = ReactiveLockProvider.create(locks);
     private final ReactiveLockProvider other = ReactiveLockProvider.create(client(store.anotherClient()));
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
-    }
 
     private LockClient client(LockBackend backend) {
         return LockClient.create(backend, LockClientOptions.defaults().scheduler(time));
@@ -253,7 +251,7 @@ class ReactiveLockProviderTest {
         thread.start();
         long start = System.nanoTime();
         while (!ran.isDone()) {
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Jobs.PATIENCE);
+            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(PATIENCE);
             // The blocker of a latch shows its count, so a thread that was just woken does not count as waiting.
             if (LockSupport.getBlocker(thread) instanceof AbstractQueuedSynchronizer latch
                     && latch.toString().contains("State = 1")) {

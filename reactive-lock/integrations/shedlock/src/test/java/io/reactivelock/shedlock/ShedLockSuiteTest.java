@@ -1,7 +1,7 @@
 package io.reactivelock.shedlock;
 
-import static io.reactivelock.shedlock.Jobs.PATIENCE;
-import static io.reactivelock.shedlock.Jobs.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -44,7 +44,8 @@ class ShedLockSuiteTest {
         /** An expired lease is released in the background. No lock of the suite ends by itself within this wait. */
         @Override
         protected void assertUnlocked(String name) {
-            await(Duration.ofMillis(900), () -> !store().isHeld(name));
+            Duration beforeAnyExpiry = Duration.ofMillis(900);
+            polling().atMost(beforeAnyExpiry).until(() -> !store().isHeld(name));
         }
 
         @Test

@@ -1,7 +1,7 @@
 package io.reactivelock.shedlock;
 
-import static io.reactivelock.shedlock.Jobs.PATIENCE;
-import static io.reactivelock.shedlock.Jobs.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.shedlock.Jobs.job;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
@@ -52,7 +52,7 @@ class StoreLimitsTest {
 
             Kept kept = runJob(first, SHORTEST_LEASE);
             leaving.close().block(PATIENCE);
-            await(PATIENCE, () -> {
+            waitUntil(() -> {
                 Optional<SimpleLock> lock = second.lock(job(kept.name()));
                 lock.ifPresent(SimpleLock::unlock);
                 return lock.isPresent();

@@ -1,7 +1,7 @@
 package io.reactivelock.shedlock;
 
-import static io.reactivelock.shedlock.Jobs.PATIENCE;
-import static io.reactivelock.shedlock.Jobs.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.shedlock.Jobs.job;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
@@ -64,7 +64,7 @@ class ThreadsTest {
         SimpleLock lock = provider.lock(job("report")).orElseThrow();
         assertRejected("extend()", () -> lock.extend(ofHours(1), ZERO));
         assertRejected("unlock()", lock::unlock);
-        await(PATIENCE, () -> store.heldBy("report").isEmpty());
+        waitUntil(() -> store.heldBy("report").isEmpty());
         assertThatIllegalStateException().isThrownBy(ReactiveLockProvider::currentLease);
     }
 
@@ -95,8 +95,8 @@ class ThreadsTest {
             }));
         }
         threads.shutdown();
-        await(PATIENCE, () -> store.calls(LockOperation.TRY_ACQUIRE) == jobs);
-        await(PATIENCE, () -> {
+        waitUntil(() -> store.calls(LockOperation.TRY_ACQUIRE) == jobs);
+        waitUntil(() -> {
             wire.advanceTimeBy(ofMillis(1));
             return threads.isTerminated();
         });
@@ -118,14 +118,14 @@ class ThreadsTest {
                     : new FutureTask<>(() -> provider.lock(job("report")).isEmpty());
             Thread thread = new Thread(run);
             thread.start();
-            await(PATIENCE, () -> store.calls(call) > before && thread.getState() == Thread.State.WAITING);
+            waitUntil(() -> store.calls(call) > before && thread.getState() == Thread.State.WAITING);
 
             long[] id = {thread.getId()};
             assertThat(ManagementFactory.getThreadMXBean()
                             .getThreadInfo(id, true, false)[0]
                             .getLockedMonitors())
                     .isEmpty();
-            await(PATIENCE, () -> {
+            waitUntil(() -> {
                 wire.advanceTimeBy(ofMillis(1));
                 return run.isDone();
             });

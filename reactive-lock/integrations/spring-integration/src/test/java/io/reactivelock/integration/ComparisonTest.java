@@ -1,7 +1,7 @@
 package io.reactivelock.integration;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.integration.Worker.canTake;
-import static io.reactivelock.integration.Worker.until;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofHours;
 import static java.time.Duration.ofMinutes;
@@ -23,7 +23,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -50,7 +50,10 @@ class ComparisonTest {
     private static LettuceConnectionFactory redis;
 
     private final Kind kind;
+
+    @AutoClose
     private final Deployment deployment;
+
     private final RenewableLockRegistry<DistributedLock> registry;
     private final DistributedLock lock;
     private final DistributedLock rival;
@@ -69,11 +72,6 @@ class ComparisonTest {
         redis = new LettuceConnectionFactory(LettuceConnectionFactory.createRedisConfiguration(
                 RedisServer.shared().uri()));
         redis.afterPropertiesSet();
-    }
-
-    @AfterEach
-    void stop() {
-        deployment.close();
     }
 
     @AfterAll
@@ -174,13 +172,13 @@ class ComparisonTest {
     @Test
     void endALeadershipAfterARivalHasTakenALostKey() {
         try (Contender leader = new Contender(registry)) {
-            until(leader::leads);
+            waitUntil(leader::leads);
             DistributedLock role = deployment.rival.registry().obtain(Contender.ROLE);
-            until(() -> {
+            waitUntil(() -> {
                 deployment.loseKeys();
                 return role.tryLock();
             });
-            until(() -> !leader.leads());
+            waitUntil(() -> !leader.leads());
             role.unlock();
         }
     }

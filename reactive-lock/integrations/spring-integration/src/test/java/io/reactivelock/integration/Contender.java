@@ -1,5 +1,7 @@
 package io.reactivelock.integration;
 
+import static io.reactivelock.Waiting.waitUntil;
+
 import io.reactivelock.Lease;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -60,12 +62,12 @@ final class Contender extends DefaultCandidate implements AutoCloseable {
     /** Waits until this instance has found the lock held three more times, or leads. */
     void awaitRefusals() {
         int before = failedTries.get();
-        Worker.until(() -> leads || failedTries.get() >= before + 3);
+        waitUntil(() -> leads || failedTries.get() >= before + 3);
     }
 
     @Override
     public void close() {
         initiator.stop();
-        Worker.until(() -> !leads);
+        waitUntil(() -> !leads);
     }
 }

@@ -1,6 +1,6 @@
 package io.reactivelock.integration;
 
-import static io.reactivelock.integration.Worker.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;

@@ -1,8 +1,8 @@
 package io.reactivelock.integration;
 
-import static io.reactivelock.integration.Worker.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.integration.Worker.canTake;
-import static io.reactivelock.integration.Worker.until;
 import static java.time.Duration.ofMinutes;
 import static java.time.Duration.ofSeconds;
 import static java.util.concurrent.TimeUnit.DAYS;
@@ -214,7 +214,7 @@ class LeaseLockTest {
             lock.unlock();
             return true;
         });
-        until(() -> {
+        waitUntil(() -> {
             if (holder.thread().getState() == Thread.State.WAITING) {
                 time.advanceTimeBy(ofSeconds(1));
             }
@@ -289,7 +289,7 @@ class LeaseLockTest {
         network.next(LockOperation.TRY_ACQUIRE, LockFault.delayReply(ofSeconds(1)));
         Worker<?> waiter = Worker.start(
                 () -> assertThatThrownBy(lock::lockInterruptibly).isInstanceOf(InterruptedException.class));
-        until(() -> store.heldBy(NAME).isPresent());
+        waitUntil(() -> store.heldBy(NAME).isPresent());
         waiter.thread().interrupt();
         waiter.result();
 
@@ -306,7 +306,7 @@ class LeaseLockTest {
             lock.unlock();
             return taken;
         });
-        until(() -> store.heldBy(NAME).isPresent() && waiter.thread().getState() == Thread.State.WAITING);
+        waitUntil(() -> store.heldBy(NAME).isPresent() && waiter.thread().getState() == Thread.State.WAITING);
         time.advanceTimeBy(ofSeconds(1));
         assertThat(waiter.result()).isTrue();
     }
@@ -353,9 +353,9 @@ class LeaseLockTest {
 
         long attempts = network.calls(LockOperation.ENQUEUE);
         Worker<Boolean> waiter = Worker.start(() -> registry.executeLocked("key", () -> true));
-        until(() -> waiter.task().isDone() || network.calls(LockOperation.ENQUEUE) > attempts);
+        waitUntil(() -> waiter.task().isDone() || network.calls(LockOperation.ENQUEUE) > attempts);
         network.heal();
-        until(() -> {
+        waitUntil(() -> {
             time.advanceTimeBy(Duration.ofMillis(100));
             return waiter.task().isDone();
         });
@@ -457,6 +457,6 @@ class LeaseLockTest {
     }
 
     private void awaitQueued(Worker<?> waiter) {
-        until(() -> !store.waiters(NAME).isEmpty() && waiter.thread().getState() == Thread.State.WAITING);
+        waitUntil(() -> !store.waiters(NAME).isEmpty() && waiter.thread().getState() == Thread.State.WAITING);
     }
 }

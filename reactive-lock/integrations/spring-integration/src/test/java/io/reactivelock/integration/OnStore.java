@@ -1,8 +1,8 @@
 package io.reactivelock.integration;
 
-import static io.reactivelock.integration.Worker.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.integration.Worker.canTake;
-import static io.reactivelock.integration.Worker.until;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -99,13 +99,13 @@ abstract class OnStore {
     @DisplayName("elects one leader, with a higher token after a yield and after a stop")
     void electsOneLeaderWithRisingTokens() {
         try (Contender one = new Contender(first)) {
-            until(one::leads);
+            waitUntil(one::leads);
             try (Contender two = new Contender(second)) {
                 two.awaitRefusals();
                 assertThat(two.leads()).isFalse();
 
                 // A leader that yields may win again, if the other instance is between two tries.
-                until(() -> {
+                waitUntil(() -> {
                     if (one.leads()) {
                         one.initiator.getContext().yield();
                     }
@@ -117,7 +117,7 @@ abstract class OnStore {
                 assertThat(two.term().token().value())
                         .isGreaterThan(one.term().token().value());
             }
-            until(() -> one.leads() && one.term().isValid());
+            waitUntil(() -> one.leads() && one.term().isValid());
         }
     }
 
@@ -125,12 +125,12 @@ abstract class OnStore {
     @DisplayName("revokes the leadership after a loss, and lets that instance lead again")
     void revokesTheLeadershipAfterALoss() {
         try (Contender one = new Contender(first)) {
-            until(one::leads);
+            waitUntil(one::leads);
             Lease lost = one.term();
             assertThat(firstBackend.release(lost.name(), lost.backendHolder()).block(PATIENCE))
                     .isTrue();
 
-            until(() -> one.terms.size() == 2);
+            waitUntil(() -> one.terms.size() == 2);
             assertThat(one.revoked).hasValue(1);
             assertThat(lost.isValid()).isFalse();
             assertThat(one.term().token().value()).isGreaterThan(lost.token().value());
@@ -167,9 +167,9 @@ abstract class OnStore {
             UUID group = UUID.randomUUID();
             send(two, "parts.in", part(group));
             Worker<?> paused = Worker.start(() -> send(one, "parts.in", part(group)));
-            until(() -> resume.hasQueuedThreads() || paused.task().isDone());
+            waitUntil(() -> resume.hasQueuedThreads() || paused.task().isDone());
             Worker<?> late = Worker.start(() -> send(two, "parts.in", part(group)));
-            until(() -> waitsOfSecond.get() > 0 || late.task().isDone());
+            waitUntil(() -> waitsOfSecond.get() > 0 || late.task().isDone());
             resume.release();
             paused.result();
             late.result();
@@ -205,9 +205,9 @@ abstract class OnStore {
         try (var one = Application.start(left, servers.jdbc, failing);
                 var two = Application.start(right, servers.jdbc, new Work(g -> false, paid::send, paid, discarded))) {
             Worker<?> original = Worker.start(() -> send(one, "payments.in", payment));
-            until(() -> resume.hasQueuedThreads() || original.task().isDone());
+            waitUntil(() -> resume.hasQueuedThreads() || original.task().isDone());
             Worker<?> duplicate = Worker.start(() -> send(two, "payments.in", payment));
-            until(() -> waitsOfSecond.get() > 0 || duplicate.task().isDone());
+            waitUntil(() -> waitsOfSecond.get() > 0 || duplicate.task().isDone());
             resume.release();
             assertThatThrownBy(original::result).hasRootCauseMessage("declined");
             duplicate.result();
@@ -278,7 +278,7 @@ abstract class OnStore {
         held.lock();
         Worker<?> waiter = Worker.start(() ->
                 assertThatThrownBy(second.obtain("key")::lockInterruptibly).isInstanceOf(InterruptedException.class));
-        until(() -> waitsOfSecond.get() > 0);
+        waitUntil(() -> waitsOfSecond.get() > 0);
         waiter.thread().interrupt();
         waiter.result();
         Thread.currentThread().interrupt();

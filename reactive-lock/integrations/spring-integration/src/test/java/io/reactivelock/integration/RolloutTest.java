@@ -1,8 +1,8 @@
 package io.reactivelock.integration;
 
-import static io.reactivelock.integration.Worker.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.integration.Worker.canTake;
-import static io.reactivelock.integration.Worker.until;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -121,10 +121,10 @@ class RolloutTest {
         Lock lock = registry.obtain("key");
         lock.lock();
         shortenOldLock(kind);
-        until(() -> oldLockLastsOverAMinute(kind));
+        waitUntil(() -> oldLockLastsOverAMinute(kind));
 
         deleteOldLock(kind);
-        until(() -> isLost(registry, PATIENCE));
+        waitUntil(() -> isLost(registry, PATIENCE));
         assertThatThrownBy(lock::tryLock).isInstanceOf(CannotAcquireLockException.class);
         Lease lease = registry.lease("key");
         assertThatThrownBy(lock::unlock).isInstanceOf(ConcurrentModificationException.class);
@@ -142,7 +142,7 @@ class RolloutTest {
         onlyNew.lock();
         Worker<?> waiter = Worker.start(
                 () -> assertThatThrownBy(both::lockInterruptibly).isInstanceOf(InterruptedException.class));
-        until(() -> oldLockLastsOverAMinute(kind));
+        waitUntil(() -> oldLockLastsOverAMinute(kind));
         waiter.thread().interrupt();
         waiter.result();
 
@@ -157,9 +157,9 @@ class RolloutTest {
     @DisplayName("has one leader among an old and a new initiator, and two without the option")
     void hasOneLeaderAmongOldAndNewInstances(Old kind) {
         try (Contender old = new Contender(oldRegistry(kind))) {
-            until(old::leads);
+            waitUntil(old::leads);
             try (Contender control = new Contender(LeaseLockRegistry.create(locks, template))) {
-                until(control::leads);
+                waitUntil(control::leads);
                 assertThat(old.leads()).isTrue();
             }
             try (Contender current = new Contender(migrating(kind))) {
@@ -167,12 +167,12 @@ class RolloutTest {
                 assertThat(current.leads()).isFalse();
 
                 old.initiator.stop();
-                until(() -> current.leads() && !old.leads());
+                waitUntil(() -> current.leads() && !old.leads());
                 old.initiator.start();
                 old.awaitRefusals();
                 assertThat(old.leads()).isFalse();
             }
-            until(old::leads);
+            waitUntil(old::leads);
         }
     }
 
@@ -200,7 +200,7 @@ class RolloutTest {
                 })
                 .obtain("key");
         lock.lock();
-        until(() -> renewals.get() > 2);
+        waitUntil(() -> renewals.get() > 2);
         assertThat(lock.tryLock()).isTrue();
         lock.unlock();
         lock.unlock();
@@ -220,7 +220,7 @@ class RolloutTest {
         lock.lock();
         Lease lease = registry.lease("key");
 
-        until(() -> isLost(registry, SHORT));
+        waitUntil(() -> isLost(registry, SHORT));
 
         assertThat(lease.isValid()).as("only the old lock is lost").isTrue();
         reply.release(1_000);
@@ -239,13 +239,13 @@ class RolloutTest {
                 .obtain("key");
         hung.lock();
         shortenOldLock(Old.REDIS);
-        until(() -> oldLockLastsOverAMinute(Old.REDIS));
+        waitUntil(() -> oldLockLastsOverAMinute(Old.REDIS));
 
         time.advanceTimeBy(maxHold);
 
         // A last renewal may be on its way. Further ones would keep restoring the time to live.
         StringRedisTemplate keys = new StringRedisTemplate(redis);
-        until(() -> {
+        waitUntil(() -> {
             if (oldLockLastsOverAMinute(Old.REDIS)) {
                 keys.expire(prefix + ":key", SHORT);
             }

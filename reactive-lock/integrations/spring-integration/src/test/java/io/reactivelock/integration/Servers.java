@@ -1,5 +1,7 @@
 package io.reactivelock.integration;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
@@ -35,8 +37,8 @@ final class Servers implements AutoCloseable {
                 .initialSize(0)
                 .maxSize(16)
                 .build());
-        PostgresLockBackend backend = PostgresLockBackend.create(r2dbc).replyTimeout(Worker.PATIENCE);
-        backend.createSchema().then(backend.close()).block(Worker.PATIENCE);
+        PostgresLockBackend backend = PostgresLockBackend.create(r2dbc).replyTimeout(PATIENCE);
+        backend.createSchema().then(backend.close()).block(PATIENCE);
     }
 
     LockBackend redisBackend() {
@@ -44,13 +46,13 @@ final class Servers implements AutoCloseable {
     }
 
     LockBackend postgresBackend() {
-        return PostgresLockBackend.create(r2dbc).replyTimeout(Worker.PATIENCE);
+        return PostgresLockBackend.create(r2dbc).replyTimeout(PATIENCE);
     }
 
     @Override
     public void close() {
         new JdbcTemplate(jdbc).execute("DROP SCHEMA " + schema + " CASCADE");
         jdbc.close();
-        r2dbc.disposeLater().block(Worker.PATIENCE);
+        r2dbc.disposeLater().block(PATIENCE);
     }
 }

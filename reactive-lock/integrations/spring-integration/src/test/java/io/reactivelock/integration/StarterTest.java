@@ -1,6 +1,7 @@
 package io.reactivelock.integration;
 
-import static io.reactivelock.integration.Worker.until;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
@@ -30,7 +31,7 @@ class StarterTest {
     static class Leading {
         @Bean
         LeaseLockRegistry lockRegistry(LockClient locks) {
-            return LeaseLockRegistry.create(locks, LockRequest.of(PREFIX).leaseTime(Worker.PATIENCE.multipliedBy(2)));
+            return LeaseLockRegistry.create(locks, LockRequest.of(PREFIX).leaseTime(PATIENCE.multipliedBy(2)));
         }
 
         /** Asks for the generic type that Spring's own registries have. */
@@ -50,10 +51,10 @@ class StarterTest {
                     .properties("spring.data.redis.url=" + RedisServer.shared().uri())
                     .run()) {
                 LockRegistryLeaderInitiator initiator = context.getBean(LockRegistryLeaderInitiator.class);
-                until(() -> initiator.getContext().isLeader());
+                waitUntil(() -> initiator.getContext().isLeader());
                 assertThat(context.getBean(LockClient.class)
                                 .tryAcquire(LockRequest.of(PREFIX + ":leader"))
-                                .blockOptional(Worker.PATIENCE))
+                                .blockOptional(PATIENCE))
                         .isEmpty();
             }
         }

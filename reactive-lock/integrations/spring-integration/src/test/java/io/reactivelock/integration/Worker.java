@@ -1,18 +1,13 @@
 package io.reactivelock.integration;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
-import static org.assertj.core.api.Assertions.assertThat;
 
-import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 
 /** A call on another thread. */
 record Worker<T>(Thread thread, FutureTask<T> task) {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
 
     static <T> Worker<T> start(Callable<T> call) {
         FutureTask<T> task = new FutureTask<>(call);
@@ -32,14 +27,6 @@ record Worker<T>(Thread thread, FutureTask<T> task) {
                     return taken;
                 })
                 .result();
-    }
-
-    static void until(BooleanSupplier condition) {
-        long start = System.nanoTime();
-        while (!condition.getAsBoolean()) {
-            assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(PATIENCE);
-            LockSupport.parkNanos(5_000_000);
-        }
     }
 
     T result() throws Exception {

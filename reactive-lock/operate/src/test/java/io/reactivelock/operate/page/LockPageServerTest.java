@@ -1,7 +1,7 @@
 package io.reactivelock.operate.page;
 
-import static io.reactivelock.operate.page.Conditions.PATIENCE;
-import static io.reactivelock.operate.page.Conditions.eventually;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,6 +1,6 @@
 package io.reactivelock.operate.page;
 
-import static io.reactivelock.operate.page.Conditions.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;

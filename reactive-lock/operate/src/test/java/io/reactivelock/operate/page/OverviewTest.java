@@ -1,5 +1,6 @@
 package io.reactivelock.operate.page;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
@@ -147,7 +148,7 @@ class OverviewTest extends PageScene {
                 .thenRequest(10)
                 .consumeNextWith(events::add)
                 .expectComplete()
-                .verify(Conditions.PATIENCE);
+                .verify(PATIENCE);
         assertThat(events).allMatch(event -> event.matches("data:\\{.*}\n\n"));
     }
 

@@ -3,17 +3,20 @@ package io.reactivelock.sql.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LogCapture;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
 
 /** The answers of a server after which a KILL is sent. */
 @ChangesJvm("replaces the loggers")
 class MySqlKillTest {
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     private final MySqlAddress address = new MySqlAddress(7, 1, "3306 db");
 
     @Test
@@ -33,8 +36,6 @@ class MySqlKillTest {
     @Test
     @DisplayName("G12: a server that refuses the question gets the KILL, and the log warns once")
     void warnsOfARefusedQuestion() {
-        TestLogger log = new TestLogger();
-        Loggers.useCustomLoggers(name -> log);
         Mono<List<String>> refusal = Mono.error(new IllegalStateException("refused"));
         assertThat(killsAfter(refusal)).containsExactly(address.kill("QUERY"));
         assertThat(killsAfter(refusal)).containsExactly(address.kill("QUERY"));

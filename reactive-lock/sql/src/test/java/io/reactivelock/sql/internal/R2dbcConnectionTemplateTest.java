@@ -1,5 +1,6 @@
 package io.reactivelock.sql.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
@@ -25,7 +26,6 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 
 @ChangesJvm("replaces Reactor's schedulers")
 class R2dbcConnectionTemplateTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.getOrSet();

@@ -1,5 +1,6 @@
 package io.reactivelock.sql.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
@@ -73,7 +74,7 @@ class ReplyTimeoutsTest {
                 .thenAwait(Duration.ofSeconds(3))
                 .then(() -> assertThat(ended).containsExactly(1, 3, 4))
                 .expectComplete()
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
     }
 
     @Test
@@ -87,8 +88,8 @@ class ReplyTimeoutsTest {
                 throw new IllegalStateException("as planned");
             }
         });
-        expiry.asMono().block(Duration.ofMinutes(2));
-        StepVerifier.create(timeouts.limit(Mono.never())).expectError().verify(Duration.ofMinutes(2));
+        expiry.asMono().block(PATIENCE);
+        StepVerifier.create(timeouts.limit(Mono.never())).expectError().verify(PATIENCE);
     }
 
     @Test

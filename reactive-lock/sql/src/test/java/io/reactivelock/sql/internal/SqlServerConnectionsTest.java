@@ -1,5 +1,7 @@
 package io.reactivelock.sql.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
@@ -33,6 +35,6 @@ class SqlServerConnectionsTest {
                 .expectSubscription()
                 .expectNoEvent(Duration.ofSeconds(30))
                 .expectErrorMessage("no connection within 30s")
-                .verify(Duration.ofMinutes(2));
+                .verify(PATIENCE);
     }
 }

@@ -1,7 +1,7 @@
 package io.reactivelock.vertx.idempotency;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.vertx.idempotency.Shop.await;
-import static io.reactivelock.vertx.idempotency.Shop.until;
 import static io.vertx.core.http.HttpMethod.PATCH;
 import static io.vertx.core.http.HttpMethod.POST;
 import static io.vertx.core.http.HttpMethod.PUT;
@@ -298,14 +298,14 @@ class HandlerTest extends ServedShop {
         VertxIdempotency instance = VertxIdempotency.create(vertx, failing(closed), often);
         String verticle = await(vertx.deployVerticle(
                 context -> Future.succeededFuture(VertxIdempotency.create(vertx, failing(undeployed), often))));
-        until(() -> closed.get() > 1 && undeployed.get() > 1);
+        waitUntil(() -> closed.get() > 1 && undeployed.get() > 1);
 
         instance.close();
         await(vertx.undeploy(verticle));
 
         int atTheStop = closed.get() + undeployed.get();
         VertxIdempotency.create(vertx, failing(running), often);
-        until(() -> running.get() > 6);
+        waitUntil(() -> running.get() > 6);
         assertThat(closed.get() + undeployed.get())
                 .isBetween(atTheStop, atTheStop + 2); // a sweep of each instance may have just begun
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.vertx.idempotency;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.idempotency.IdempotencyOptions;
@@ -17,16 +18,11 @@ import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.SqlClient;
 import io.vertx.sqlclient.SqlConnectOptions;
 import java.net.URLEncoder;
-import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
-import reactor.core.publisher.Flux;
-import reactor.core.scheduler.Schedulers;
 
 /** A database with the guard's schema and a table {@code payment}, which accepts duplicates. */
 record Shop(String uri) {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
 
     static Shop on(PostgresServer server) {
         String schema = "shop_" + unique();
@@ -106,13 +102,5 @@ record Shop(String uri) {
                 .toCompletableFuture()
                 .orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS)
                 .join();
-    }
-
-    static void until(BooleanSupplier condition) {
-        Flux.interval(Duration.ZERO, Duration.ofMillis(20))
-                .onBackpressureDrop()
-                .publishOn(Schedulers.boundedElastic(), 1)
-                .filter(tick -> condition.getAsBoolean())
-                .blockFirst(PATIENCE);
     }
 }

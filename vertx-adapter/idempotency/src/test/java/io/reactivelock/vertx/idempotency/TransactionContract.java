@@ -1,7 +1,8 @@
 package io.reactivelock.vertx.idempotency;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.vertx.idempotency.Shop.await;
-import static io.reactivelock.vertx.idempotency.Shop.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.shared.internal.Texts;
@@ -106,7 +107,7 @@ abstract class TransactionContract extends ServedShop {
         do {
             limit = limit.multipliedBy(2);
             reply = await(serve(pool, options.timeLimit(limit), endless).post("k"));
-        } while (!kept.future().isComplete() && limit.compareTo(Shop.PATIENCE) < 0);
+        } while (!kept.future().isComplete() && limit.compareTo(PATIENCE) < 0);
 
         reply.assertProblem(503, "within " + Texts.duration(limit));
 
@@ -127,7 +128,7 @@ abstract class TransactionContract extends ServedShop {
                 serve(pool, options.expiry(Duration.ofSeconds(1)).sweepInterval(Duration.ofMillis(100)), this::pay);
         assertThat(await(customer.post("k")).isReplayed()).isFalse();
 
-        until(() -> keys() == 0);
+        waitUntil(() -> keys() == 0);
 
         assertThat(await(customer.post("k")).isReplayed()).isFalse();
         assertThat(await(other.post("k")).isReplayed()).isTrue();
@@ -152,7 +153,7 @@ abstract class TransactionContract extends ServedShop {
         assertThat(payments()).isZero(); // opens the connection on another context
 
         Future<Reply> reply = customer.post("k");
-        until(() -> seen.size() == 2);
+        waitUntil(() -> seen.size() == 2);
         elsewhere.complete(IdempotentResponse.of(204));
 
         assertThat(await(reply).status()).isEqualTo(204);

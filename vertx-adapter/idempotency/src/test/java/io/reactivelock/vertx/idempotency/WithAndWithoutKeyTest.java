@@ -1,7 +1,8 @@
 package io.reactivelock.vertx.idempotency;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.vertx.idempotency.Shop.await;
-import static io.reactivelock.vertx.idempotency.Shop.until;
 import static io.vertx.core.http.HttpMethod.POST;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
@@ -136,13 +137,13 @@ class WithAndWithoutKeyTest extends ServedShop {
         await(pool.query("ANALYZE fencing_guard_operation").execute()); // a small table is read whole
         Promise<Void> mayEnd = Promise.promise();
         AtomicInteger runs = new AtomicInteger();
-        Customer customer = serve(shop.pool(vertx, 5), options.maxWait(Shop.PATIENCE), (context, tx) -> {
+        Customer customer = serve(shop.pool(vertx, 5), options.maxWait(PATIENCE), (context, tx) -> {
             runs.incrementAndGet();
             return mayEnd.future().compose(now -> pay(context, tx));
         });
         List<Future<Reply>> replies =
                 Stream.of("a", "b", "c", "a").map(customer::post).toList();
-        until(() -> runs.get() == 3
+        waitUntil(() -> runs.get() == 3
                 && Shop.count(pool, "pg_stat_activity WHERE wait_event = 'transactionid' AND query LIKE '%guard_once%'")
                         > 0);
 
@@ -173,7 +174,7 @@ class WithAndWithoutKeyTest extends ServedShop {
         await(customer.post("done"));
         List<Future<Reply>> slow =
                 IntStream.range(0, 8).mapToObj(i -> customer.post("slow" + i)).toList();
-        until(() -> runs.get() > 3);
+        waitUntil(() -> runs.get() > 3);
 
         assertThat(await(customer.post("done")).isReplayed()).isTrue();
         assertThat(payments()).isOne();

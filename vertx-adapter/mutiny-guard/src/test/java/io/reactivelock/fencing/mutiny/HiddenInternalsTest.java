@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.mutiny;
 
-import static io.reactivelock.fencing.mutiny.Shop.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.fencing.mutiny.Shop.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -8,32 +8,28 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import io.reactivelock.ChangesJvm;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.LogCapture;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.Vertx;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
 
 /** The lock client beside libraries whose internals have moved. This module has Hibernate Reactive for it. */
 @ChangesJvm("the loggers")
 class HiddenInternalsTest {
     private static final String CONTEXTS = "io\\.vertx\\.core\\..*\\.ContextInternal";
 
-    private final TestLogger log = new TestLogger();
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     private final Vertx vertx = Vertx.vertx();
     private final LockClient client = LockClient.create(InMemoryLockBackend.create());
-
-    @BeforeEach
-    void listen() {
-        Loggers.useCustomLoggers(name -> log);
-    }
 
     @AfterEach
     void close() {

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.mutiny;
 
-import static io.reactivelock.fencing.mutiny.Shop.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.fencing.mutiny.Shop.await;
 import static io.reactivelock.fencing.mutiny.Shop.send;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.mutiny;
 
-import static io.reactivelock.fencing.mutiny.Shop.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.reactivelock.FencingToken;

@@ -1,5 +1,7 @@
 package io.reactivelock.fencing.mutiny;
 
+import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.testservers.PostgresServer;
 import io.smallrye.mutiny.Uni;
@@ -11,7 +13,6 @@ import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.Row;
 import io.vertx.sqlclient.SqlConnectOptions;
-import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -22,8 +23,6 @@ import org.hibernate.reactive.mutiny.Mutiny;
  * Mutiny's SQL client stays that for Vert.x 4, so on version 5 it only carries the pool and the connections.
  */
 final class Shop implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
-
     static final boolean IS_VERTX_4 = Vertx.class.getResource("/io/vertx/core/impl/ContextInternal.class") != null;
 
     final Vertx vertx = Vertx.vertx();

@@ -4,18 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LogCapture;
 import io.reactivelock.fencing.FencingGuardException;
 import java.lang.reflect.Proxy;
 import org.junit.jupiter.api.Test;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 @ChangesJvm("the loggers")
 class RequestBarrierTest {
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
+
     @Test
     void logsALateStatementWithItsResource() { // E22
-        TestLogger log = new TestLogger();
-        Loggers.useCustomLoggers(name -> log);
         SqlSession<?> unused = (SqlSession<?>) Proxy.newProxyInstance(
                 RequestBarrier.class.getClassLoader(),
                 new Class<?>[] {SqlSession.class},

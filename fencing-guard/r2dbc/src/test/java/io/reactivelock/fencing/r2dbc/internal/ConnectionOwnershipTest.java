@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -13,6 +13,7 @@ import io.r2dbc.spi.ValidationDepth;
 import io.reactivelock.ChangesJvm;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.LogCapture;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.Database;
@@ -21,19 +22,21 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
 
 /** r2dbc-pool takes a connection back when its request is cancelled, even after it has emitted that connection. */
 @ChangesJvm("replaces the loggers")
 class ConnectionOwnershipTest {
     private static final Duration NEVER = Duration.ofHours(1);
+
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
 
     private final ConnectionFactory driver = Database.shared().factory();
     private final ConnectionPool pool = new ConnectionPool(ConnectionPoolConfiguration.builder(driver)
@@ -123,8 +126,7 @@ class ConnectionOwnershipTest {
         Connection cancelled = await(ofCancelled.asMono());
         call.dispose();
         pool.create().delayUntil(Connection::close).block(PATIENCE);
-        TestLogger log = new TestLogger();
-        Loggers.useCustomLoggers(name -> log);
+        log.reset();
 
         StepVerifier.create(execute(cancelled, "SELECT 1"))
                 .expectError(FencingGuardException.class)

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -85,7 +85,7 @@ abstract class CancelContract extends ToolScenarios {
                                 : bystander(),
                         16)
                 .then()
-                .block(Duration.ofMinutes(2));
+                .block(PATIENCE);
 
         awaitNoneAcquired();
         awaitIdleServer();

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactories;
@@ -18,7 +19,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * The MySQL or MariaDB database that all tests of the tools share.
@@ -136,9 +136,9 @@ record MySqlToolDatabase(MySqlDatabase user, MySqlDatabase root, Function<MySqlD
     private void awaitTransactions(String condition, long expected) {
         String sql = "SELECT COUNT(*) FROM information_schema.INNODB_TRX JOIN information_schema.PROCESSLIST"
                 + " ON ID = trx_mysql_thread_id WHERE DB = '" + user.name() + "' AND " + condition;
-        Mono.delay(REFRESH, Schedulers.boundedElastic())
-                .filter(tick -> Long.parseLong(root.execute(sql).get(0)) == expected)
-                .repeatWhenEmpty(none -> none)
-                .block(PATIENCE);
+        polling()
+                .pollDelay(REFRESH)
+                .pollInterval(REFRESH)
+                .until(() -> Long.parseLong(root.execute(sql).get(0)) == expected);
     }
 }

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.ConnectionFactories;
@@ -22,7 +22,6 @@ import reactor.core.publisher.Mono;
 /** The tools on the other pairs of server and driver, the cancels on all of them, and a cluster. */
 @Tag("nightly")
 class MySqlToolsNightlyTest {
-
     abstract static class WithCancels extends MySqlToolsContract {
         @Nested
         class OfCancels extends CancelContract {

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,7 +13,6 @@ import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -69,7 +69,7 @@ class MySqlToolsTest extends MySqlToolsContract {
                         .verifySchema()
                         .then(once.remember("id", it -> Mono.just("first")))
                         .then(once.remember("id", it -> Mono.just("second")))
-                        .block(Duration.ofMinutes(2)))
+                        .block(PATIENCE))
                 .isEqualTo("first");
     }
 
@@ -93,7 +93,7 @@ class MySqlToolsTest extends MySqlToolsContract {
                                     it -> Mono.just(new Versioned<>(1, 3L)),
                                     value -> value + 1,
                                     (it, changed) -> Mono.just(1L)));
-            return calls.collectList().block(Duration.ofMinutes(2));
+            return calls.collectList().block(PATIENCE);
         }
     }
 }

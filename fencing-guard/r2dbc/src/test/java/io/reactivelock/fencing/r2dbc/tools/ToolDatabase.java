@@ -1,13 +1,12 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
-import java.time.Duration;
 import java.util.Objects;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A database with the tools' tables and a table {@code account}, and the SQL that differs between servers. */
 interface ToolDatabase {
@@ -49,10 +48,6 @@ interface ToolDatabase {
     }
 
     default void await(String sql, long expected) {
-        Mono.fromSupplier(() -> number(sql))
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(number -> number == expected)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
+        waitUntil(sql, () -> number(sql) == expected);
     }
 }

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
-import static io.reactivelock.fencing.r2dbc.Database.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -22,7 +23,6 @@ import reactor.core.publisher.Mono;
 
 /** The base of the tests of the tools: a database, a pool, and a check that each test leaves no transaction open. */
 abstract class ToolScenarios {
-
     /** Timeouts that are too long to end a wait in these tests. */
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
             .replyTimeout(PATIENCE.multipliedBy(2))
@@ -58,10 +58,7 @@ abstract class ToolScenarios {
     }
 
     void awaitNoneAcquired() {
-        Mono.fromSupplier(this::acquired)
-                .filter(size -> size == 0)
-                .repeatWhenEmpty(none -> none.delayElements(Duration.ofMillis(5)))
-                .block(PATIENCE);
+        waitUntil(() -> acquired() == 0);
     }
 
     int acquired() {

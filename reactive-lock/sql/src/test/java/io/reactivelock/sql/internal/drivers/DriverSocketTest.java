@@ -1,5 +1,6 @@
 package io.reactivelock.sql.internal.drivers;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 
@@ -28,9 +29,6 @@ import reactor.netty.tcp.TcpClient;
 
 /** The two ways in which TCP proves a connection dead. */
 class DriverSocketTest {
-
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
     private final Socket socket = new Socket(server.getInetAddress(), server.getLocalPort());
     private final DriverSocket wire = new JdbcSocket(socket);

@@ -1,5 +1,6 @@
 package io.reactivelock.sql.internal.drivers;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,34 +10,27 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LogCapture;
 import io.reactivelock.sql.internal.DedicatedConnection;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.lang.reflect.Proxy;
 import java.sql.DatabaseMetaData;
 import java.sql.SQLException;
-import java.time.Duration;
 import java.util.concurrent.TimeoutException;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
 
 /** Wrappers that hide their driver. The backends and guards test visible drivers, on real servers. */
 @ChangesJvm("replaces the loggers")
 class HiddenPartTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
 
-    private final TestLogger log = new TestLogger();
     private final ReplyTimeouts timeouts = new ReplyTimeouts(PATIENCE);
 
     /** Each test has its own class of a wrapper, because a warning appears once for each class. */
     private final ClassLoader loader = new ClassLoader(getClass().getClassLoader()) {};
-
-    @BeforeEach
-    void listen() {
-        Loggers.useCustomLoggers(name -> log);
-    }
 
     @Test
     void abortWarnsOfAHiddenSocket() { // A14

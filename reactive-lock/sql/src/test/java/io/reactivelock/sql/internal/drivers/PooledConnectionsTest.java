@@ -1,20 +1,18 @@
 package io.reactivelock.sql.internal.drivers;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Wrapped;
-import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
 
 class PooledConnectionsTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     /** Reports its login in the place of a connection. */
     private record Driver(String login) implements ConnectionFactory {
         @Override

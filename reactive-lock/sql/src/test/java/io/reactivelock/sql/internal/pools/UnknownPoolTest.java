@@ -3,6 +3,7 @@ package io.reactivelock.sql.internal.pools;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.LogCapture;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
@@ -10,10 +11,8 @@ import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import reactor.test.util.TestLogger;
-import reactor.util.Loggers;
+import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The guard for JDBC tests the known pools, on real servers. */
 @ChangesJvm("replaces the loggers")
@@ -21,17 +20,14 @@ class UnknownPoolTest {
     private static final String WARNING = "Make the pool validate connections";
 
     private final List<String> calls = new ArrayList<>();
-    private final TestLogger log = new TestLogger();
+
+    @RegisterExtension
+    private final LogCapture log = new LogCapture();
 
     /** Each test has its own class of a pool, because a warning appears once for each class. */
     private final ClassLoader loader = new ClassLoader(getClass().getClassLoader()) {};
 
     private final DataSource pool = proxy(DataSource.class, (self, method, values) -> null);
-
-    @BeforeEach
-    void listen() {
-        Loggers.useCustomLoggers(name -> log);
-    }
 
     @Test
     void givesAnUnknownPoolEverySignAndWarnsOnce() { // G10
