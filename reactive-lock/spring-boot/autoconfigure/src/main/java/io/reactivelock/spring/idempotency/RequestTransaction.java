@@ -50,7 +50,7 @@ import reactor.util.context.Context;
 final class RequestTransaction {
     private static final Logger LOG = Loggers.getLogger(RequestTransaction.class);
 
-    /** {@code OutsideTransactionLockClient} matches this transaction name to choose the advice in its error. */
+    /** {@code ReactiveTransactionAwareLockClient} matches this name to choose the advice in its error. */
     private static final String NAME = "idempotent request";
 
     private static final Set<Integer> NON_PARTICIPATING = Set.of(

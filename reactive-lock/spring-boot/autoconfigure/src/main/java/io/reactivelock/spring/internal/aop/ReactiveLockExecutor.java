@@ -23,6 +23,8 @@ interface ReactiveLockExecutor {
     Flux<Object> executeMany(LockRequest request, Supplier<Flux<Object>> work);
 
     /**
+     * Creates the executor for an annotation.
+     *
      * @throws IllegalArgumentException if the annotation needs a guard that is missing or ambiguous
      */
     static ReactiveLockExecutor of(

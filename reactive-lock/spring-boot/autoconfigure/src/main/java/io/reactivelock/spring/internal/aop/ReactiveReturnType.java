@@ -27,6 +27,8 @@ public record ReactiveReturnType(
     private static final String COROUTINES_TO_REACTOR = "kotlinx.coroutines.reactor.MonoKt";
 
     /**
+     * Resolves the return type of a reactive or suspending method.
+     *
      * @throws IllegalArgumentException if the return type is eager or cannot be adapted
      */
     public static ReactiveReturnType of(Method method) {
