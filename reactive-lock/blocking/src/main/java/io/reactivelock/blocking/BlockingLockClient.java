@@ -19,7 +19,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Locks for threads that may block. The work runs on the caller's thread, and a wait pins no virtual thread.
+ * A lock client for threads that may block. Work runs on the calling thread, and waiting does not pin a virtual thread.
  *
  * <pre>{@code
  * BlockingLockClient blocking = BlockingLockClient.create(locks);
@@ -27,14 +27,15 @@ import org.jspecify.annotations.Nullable;
  * long token = blocking.withLock(LockRequest.of("order:42"), lease -> lease.token().value());
  * }</pre>
  *
- * <p>A lost lease interrupts the thread. A fenced {@code DataSource} cancels the running statement instead, lets a
- * running commit finish, and refuses further statements. The end of the lock takes the interrupt back. Because work can
- * ignore all this, each request has {@link LockRequest#uncancellableWork()}.
+ * <p>If the lease is lost, the thread is interrupted. A fenced {@code DataSource} instead cancels the running
+ * statement, lets a running commit finish, and rejects later statements. The interrupt is cleared when the thread
+ * leaves the lock. Because work can ignore all this, every request uses {@link LockRequest#uncancellableWork()}.
  *
- * <p>Methods throw the errors that {@link LockClient} signals, and {@link IllegalStateException} on an event loop. An
- * interrupt ends a wait with {@link CancellationException}, stays set, and leaves no lock behind.
+ * <p>Methods throw the errors that {@link LockClient} signals, and {@link IllegalStateException} on an event loop. A
+ * thread that is interrupted while waiting gets a {@link CancellationException}, keeps its interrupt status, and does
+ * not hold the lock.
  *
- * <p>A client is thread-safe, and every setter returns a changed copy. It never closes its {@link LockClient}.
+ * <p>A client is thread-safe, and each configuration method returns a copy. It never closes its {@link LockClient}.
  */
 public final class BlockingLockClient {
     private final LockClient locks;
@@ -101,8 +102,8 @@ public final class BlockingLockClient {
     }
 
     /**
-     * Advances a guard's fence after each grant, as {@link FencingGuard#withLock} does. A fenced {@code DataSource}
-     * does not need this: it advances on the application's own connection.
+     * Advances a guard's fence each time a lock is acquired, as {@link FencingGuard#withLock} does. A fenced
+     * {@code DataSource} does not need this, because it advances the fence on the application's own connection.
      *
      * @param value the guard of the storage that the work writes to
      * @return a changed copy
@@ -114,8 +115,8 @@ public final class BlockingLockClient {
     }
 
     /**
-     * Lets a fenced {@code DataSource} ignore the leases, for locks that protect no data in it. It always ignores the
-     * permits that this client acquires, because their holders write side by side.
+     * Makes every fenced {@code DataSource} ignore this client's leases. Use it for locks that protect no data in a
+     * database. Permits are always ignored, because their holders write concurrently.
      *
      * @return a changed copy
      */
@@ -125,7 +126,7 @@ public final class BlockingLockClient {
     }
 
     /**
-     * Lets only the {@code DataSource} of one guard check the leases. By default, each fenced one does.
+     * Restricts fencing to one guard's {@code DataSource}. By default, every fenced one checks the leases.
      *
      * @param value the guard of the database that the locks protect
      * @return a changed copy
@@ -134,11 +135,12 @@ public final class BlockingLockClient {
     public BlockingLockClient fencedOnlyBy(FencingGuard value) {
         Object key = value.fence();
         return new BlockingLockClient(
-                locks, guard, pool -> PoolKeys.means(key, pool), interruptsOnLoss, isInterruptible);
+                locks, guard, pool -> PoolKeys.refersTo(key, pool), interruptsOnLoss, isInterruptible);
     }
 
     /**
-     * Sends no interrupt at a loss, for work that an interrupt would harm, as by closing a shared file channel.
+     * Does not interrupt the thread when its lease is lost. Use it if an interrupt would harm the work, for example by
+     * closing a shared file channel.
      *
      * @return a changed copy
      */
@@ -148,7 +150,7 @@ public final class BlockingLockClient {
     }
 
     /**
-     * Lets a wait for a lock go on after an interrupt, which stays set.
+     * Keeps waiting for a lock when the thread is interrupted. The interrupt status is preserved.
      *
      * @return a changed copy
      */
@@ -160,10 +162,13 @@ public final class BlockingLockClient {
     /**
      * Acquires a lock, runs the work and releases the lock.
      *
-     * <p>A lost lease ends in {@link LeaseLostException}, with the work's error as a suppressed one. There are two
-     * exceptions. A commit with an unknown outcome ends in its {@code FencingGuardException}. Work that returns after a
-     * fenced commit keeps its result, if the loss has stopped none of its steps. Without a loss, an error of a fenced
-     * {@code DataSource} arrives as the guard's own exception, whichever framework has wrapped it.
+     * <p>If the lease is lost, this method throws {@link LeaseLostException}, with any exception from the work attached
+     * as suppressed. Two cases differ. If the outcome of a commit is unknown, it throws that commit's
+     * {@code FencingGuardException}. If the work returns after a fenced commit, and the loss has not stopped any of its
+     * steps, it returns the result.
+     *
+     * <p>If the lease is not lost, a failure in a fenced {@code DataSource} is thrown as the guard's own exception,
+     * even if a framework has wrapped it.
      *
      * @param request the lock name and its options
      * @param work the work to run while the lock is held
@@ -174,7 +179,7 @@ public final class BlockingLockClient {
      */
     public <T extends @Nullable Object, E extends Throwable> T withLock(LockRequest request, Work<T, E> work) throws E {
         Objects.requireNonNull(work, "work");
-        return granted(find(request, request.waitTime(), LeaseSearch::inQueue, true), request)
+        return granted(obtain(request, request.waitTime(), LeaseAcquisition::withinWaitTime, true), request)
                 .run(work, true);
     }
 
@@ -206,7 +211,7 @@ public final class BlockingLockClient {
      */
     public <T, E extends Throwable> Optional<T> tryWithLock(LockRequest request, Work<@Nullable T, E> work) throws E {
         Objects.requireNonNull(work, "work");
-        Optional<HeldLock> held = find(request, Duration.ZERO, LeaseSearch::untilDeadline, true);
+        Optional<HeldLock> held = obtain(request, Duration.ZERO, LeaseAcquisition::untilDeadline, true);
         return held.isEmpty()
                 ? Optional.empty()
                 : Optional.ofNullable(held.get().run(work, true));
@@ -235,11 +240,11 @@ public final class BlockingLockClient {
      * @param request the lock name and its options
      * @return the lock, which the caller must close
      * @throws IllegalStateException if this thread holds the lock already, and the request is not {@linkplain
-     *     LockRequest#reentrant() re-entrant}, because it would wait for itself
+     *     LockRequest#reentrant() reentrant}, because it would wait for itself
      */
     @CheckReturnValue
     public HeldLock acquire(LockRequest request) {
-        return granted(find(request, request.waitTime(), LeaseSearch::inQueue, false), request);
+        return granted(obtain(request, request.waitTime(), LeaseAcquisition::withinWaitTime, false), request);
     }
 
     /**
@@ -247,7 +252,7 @@ public final class BlockingLockClient {
      *
      * @param request the lock name and its options
      * @return the lock, which the caller must close, or empty if it is held; a lock of this thread counts as held
-     *     unless the request is re-entrant
+     *     unless the request is reentrant
      */
     @CheckReturnValue
     public Optional<HeldLock> tryAcquire(LockRequest request) {
@@ -255,16 +260,16 @@ public final class BlockingLockClient {
     }
 
     /**
-     * Acquires a lock unless it stays held for a time. The request's wait time only limits each reply of the store.
+     * Tries to acquire a lock within the given time. The request's wait time only limits each call to the store.
      *
      * @param request the lock name and its options
-     * @param wait the longest wait for the holder; zero or less for a single try
-     * @return the lock, which the caller must close, or empty if the store has reported it as held after that time.
-     *     A thread does not wait for a lock that it holds itself
+     * @param wait the maximum time to wait; zero or less for a single attempt
+     * @return the lock, which the caller must close, or empty if the store still reports it as held after that time. A
+     *     thread does not wait for a lock that it holds itself
      */
     @CheckReturnValue
     public Optional<HeldLock> tryAcquire(LockRequest request, Duration wait) {
-        return find(request, Objects.requireNonNull(wait, "wait"), LeaseSearch::untilDeadline, false);
+        return obtain(request, Objects.requireNonNull(wait, "wait"), LeaseAcquisition::untilDeadline, false);
     }
 
     private static HeldLock granted(Optional<HeldLock> found, LockRequest request) {
@@ -272,21 +277,25 @@ public final class BlockingLockClient {
             return found.get();
         }
         throw new IllegalStateException("lock '" + request.name() + "' is held by another task of a fork-join worker,"
-                + " which runs this task while it waits; run tasks that take locks on an executor of their own");
+                + " which runs this task while it waits; run tasks that take locks on a separate executor");
     }
 
-    /** Finds nothing for a task that runs on top of the holder, because that holder cannot go on before it. (A21) */
-    private Optional<HeldLock> find(LockRequest request, Duration wait, LeaseSearch.Attempt attempt, boolean isScoped) {
+    /**
+     * Acquires a lease and binds it to the thread. Returns empty for a fork-join task that runs on the stack of the
+     * lock's holder, because the holder cannot continue until that task returns. (A21)
+     */
+    private Optional<HeldLock> obtain(
+            LockRequest request, Duration wait, LeaseAcquisition.Attempt attempt, boolean isScoped) {
         BlockingCalls.requireBlockingThread("BlockingLockClient");
-        if (request.isReentrant() && Callers.seesForeignLease(request.name())) {
+        if (request.isReentrant() && Callers.isHeldByAnotherTask(request.name())) {
             return Optional.empty();
         }
         LockRequest blocking = request.uncancellableWork();
         boolean isExclusive = request.permits().isEmpty();
         Optional<Lease> lease;
         try {
-            lease = new LeaseSearch(locks, isExclusive ? guard : null, Wait.of(wait, isInterruptible))
-                    .find(blocking, attempt);
+            lease = new LeaseAcquisition(locks, isExclusive ? guard : null, Wait.of(wait, isInterruptible))
+                    .obtain(blocking, attempt);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             CancellationException cancelled =

@@ -18,14 +18,15 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * A lease that belongs to the thread that acquired it, for try-with-resources. A fenced {@code DataSource} checks that
- * thread's statements until {@link #close}. {@link BlockingLockClient} describes the effect of a loss. Thread-safe.
+ * A lock held by the thread that acquired it, for use with try-with-resources. A fenced {@code DataSource} checks that
+ * thread's statements until {@link #close}. {@link BlockingLockClient} describes what happens if the lease is lost.
+ * Thread-safe.
  */
 public final class HeldLock implements AutoCloseable {
     private static final Logger LOG = Loggers.getLogger(BlockingLockClient.class);
 
-    /** Ends the search in a chain of causes that has a cycle. */
-    private static final int MOST_CAUSES = 32;
+    /** Limits the search through an exception's causes, which may form a cycle. */
+    private static final int MAX_CAUSE_DEPTH = 32;
 
     private final BoundLease bound;
 
@@ -34,7 +35,7 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * Work that no fence checks.
+     * Work that runs without fencing.
      *
      * @param <T> the type of the result
      * @param <E> the type of its checked exception
@@ -50,13 +51,13 @@ public final class HeldLock implements AutoCloseable {
         T run() throws E;
     }
 
-    /** {@return the innermost lease of the current thread, also after its loss} */
+    /** {@return the current thread's innermost lease, even if it has been lost} */
     public static Optional<Lease> current() {
         return ThreadLeases.innermost();
     }
 
     /**
-     * Finds a lease of the current thread, also after its loss.
+     * Returns the current thread's lease on a lock, even if it has been lost.
      *
      * @param name the lock name
      * @return the lease, or empty if the thread does not hold that lock
@@ -66,8 +67,8 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * Returns an executor whose tasks run under the leases of the thread that submits them. Their statements are
-     * fenced, and are refused after the end of a lease. Wait for the tasks before you leave the lock.
+     * Returns an executor whose tasks run under the leases of the submitting thread. Their statements are fenced, and
+     * are rejected once a lease has ended, so wait for the tasks before you release the lock.
      *
      * @param executor the executor that runs the tasks
      * @return an executor that can be shared
@@ -78,8 +79,8 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * Gives one task the leases of the current thread, as {@link #propagating} does. Fits Spring's {@code
-     * TaskDecorator}.
+     * Wraps one task so that it runs under the current thread's leases, as {@link #propagating} does. You can use this
+     * method as a Spring {@code TaskDecorator}.
      *
      * @param task the task
      * @return a task for any thread
@@ -89,8 +90,8 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * Runs work whose statements ignore the thread's leases, such as the record of a failure. A loss does not interrupt
-     * it. A statement in a transaction that is fenced already stays fenced, so the work needs its own transaction.
+     * Runs work whose statements ignore the thread's leases, for example to record a failure. A lost lease does not
+     * interrupt it. A transaction that is already fenced stays fenced, so the work needs its own transaction.
      *
      * @param work the work
      * @param <T> the type of the result
@@ -108,7 +109,8 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * Takes the lease from its thread without releasing it. No interrupt follows, and {@link #close} does nothing.
+     * Unbinds the lease from its thread without releasing it. Losing the lease then no longer interrupts the thread,
+     * and {@link #close} does nothing.
      *
      * @return the lease, which the caller must release
      */
@@ -138,7 +140,7 @@ public final class HeldLock implements AutoCloseable {
         }
     }
 
-    /** Runs the work unless the lease is lost, and ends it. */
+    /** Runs the work unless the lease is already lost, and then unbinds the lease from the thread. */
     <T extends @Nullable Object, E extends Throwable> T run(BlockingLockClient.Work<T, E> work, boolean releases)
             throws E {
         try {
@@ -148,9 +150,9 @@ public final class HeldLock implements AutoCloseable {
                 result = work.run(lease());
             } catch (Throwable error) {
                 bound.end();
-                RuntimeException explained = error instanceof Error ? null : explain(error);
-                if (explained != null) {
-                    throw explained;
+                RuntimeException translated = error instanceof Error ? null : translate(error);
+                if (translated != null) {
+                    throw translated;
                 }
                 throw error;
             }
@@ -172,31 +174,31 @@ public final class HeldLock implements AutoCloseable {
         }
     }
 
-    /** Returns the reason behind the work's error, or null if that error is the work's own. */
-    private @Nullable RuntimeException explain(Throwable error) {
-        FencingException ofGuard = ofGuard(error);
-        if (ofGuard instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
+    /** Returns the lock or fencing exception to throw instead of the work's error, or null to throw that error. */
+    private @Nullable RuntimeException translate(Throwable error) {
+        FencingException guardFailure = findGuardFailure(error);
+        if (guardFailure instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
             return failure;
         }
         RuntimeException loss = bound.loss();
         if (loss == null) {
-            return ofGuard;
+            return guardFailure;
         }
         loss.addSuppressed(error);
         return loss;
     }
 
-    /** A JDBC method can only throw an {@code SQLException}, which frameworks wrap again. */
-    private static @Nullable FencingException ofGuard(Throwable error) {
+    /** Finds the guard's exception among the causes. JDBC wraps it in an {@code SQLException}, and frameworks again. */
+    private static @Nullable FencingException findGuardFailure(Throwable error) {
         Throwable link = error;
-        for (int depth = 0; link != null && depth < MOST_CAUSES; depth++, link = link.getCause()) {
+        for (int depth = 0; link != null && depth < MAX_CAUSE_DEPTH; depth++, link = link.getCause()) {
             if (link instanceof FencingGuardException failure && failure.isOutcomeUnknown()) {
                 return failure;
             }
             if (link instanceof SQLException && link.getCause() instanceof FencingException cause) {
                 return cause;
             }
-            if (link.getCause() instanceof StaleTokenException stale && isOfMapper(link)) {
+            if (link.getCause() instanceof StaleTokenException stale && isOrmException(link)) {
                 return stale;
             }
         }
@@ -204,10 +206,10 @@ public final class HeldLock implements AutoCloseable {
     }
 
     /**
-     * A query throws its refusal directly, and Hibernate's generators and MyBatis wrap that. An application that wraps
-     * it keeps its own error.
+     * Recognises the exceptions in which Hibernate's generators and MyBatis wrap a query's {@link StaleTokenException}.
+     * An application's own wrapper exception is kept.
      */
-    private static boolean isOfMapper(Throwable wrapper) {
+    private static boolean isOrmException(Throwable wrapper) {
         String type = wrapper.getClass().getName();
         return type.startsWith("org.hibernate.") || type.startsWith("org.apache.ibatis.");
     }

@@ -1,6 +1,7 @@
 /**
- * Locks for threads that may block. {@link io.reactivelock.blocking.BlockingLockClient} runs work on the caller's
- * thread, which can be a virtual one.
+ * Locks for threads that may block. Start with {@link io.reactivelock.blocking.BlockingLockClient}, which runs work on
+ * the calling platform or virtual thread. {@link io.reactivelock.blocking.HeldLock} supports try-with-resources, and
+ * gives access to the current thread's leases.
  */
 @NullMarked
 package io.reactivelock.blocking;

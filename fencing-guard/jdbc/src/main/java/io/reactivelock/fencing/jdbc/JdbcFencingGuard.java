@@ -123,8 +123,8 @@ public final class JdbcFencingGuard implements FencingGuard {
      * @return the fenced connection, or the same one if this guard has fenced it already
      */
     public Connection fenced(Connection connection) {
-        WrappedBorrow.serve(fence());
-        WrappedBorrow.lent(connection);
+        WrappedBorrow.linkPool(fence());
+        WrappedBorrow.handOut(connection);
         return ConnectionProxy.of(connection) instanceof FencedConnection existing && existing.belongsTo(lazyDatabase)
                 ? connection
                 : new FencedConnection(connection, lazyDatabase).proxy();

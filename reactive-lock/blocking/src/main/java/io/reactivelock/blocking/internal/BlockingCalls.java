@@ -16,11 +16,11 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The one place where an adapter for a blocking interface waits. Thread-safe. A wait holds no monitor, so a virtual
- * thread leaves its carrier. A wait has no time limit of its own: the awaited call must have one.
+ * Blocks on reactive calls, for all blocking adapters. Waiting holds no monitor, so it does not pin a virtual thread.
+ * It has no timeout of its own, so the awaited call must have one. Thread-safe.
  *
- * <p>A waiting thread runs no other code. A {@code CompletableFuture} would run other tasks of a {@code ForkJoinPool}
- * on it, and these tasks would count as owners of the thread's locks.
+ * <p>A waiting thread runs no other code. Waiting on a {@code CompletableFuture} could run other {@code ForkJoinPool}
+ * tasks on the thread, and they would appear to hold its locks.
  */
 public final class BlockingCalls {
     private static final Logger LOG = Loggers.getLogger(BlockingCalls.class);
@@ -28,10 +28,10 @@ public final class BlockingCalls {
     private BlockingCalls() {}
 
     /**
-     * Rejects an event loop, which might have to deliver the awaited reply itself. Call it before any effect.
+     * Fails on an event loop, which might have to deliver the awaited reply itself. Call it before any side effect.
      *
      * @param call the name of the blocking method, for the message
-     * @throws IllegalStateException on an event loop of Netty, or a non-blocking thread of Reactor
+     * @throws IllegalStateException on a Netty event loop or a non-blocking Reactor thread
      */
     public static void requireBlockingThread(String call) {
         if (isOnEventLoop()) {
@@ -48,8 +48,8 @@ public final class BlockingCalls {
     }
 
     /**
-     * Waits for an acquire. The limit or an interrupt cancels it, and a lease that arrives afterwards is released. The
-     * lease bypasses {@code timeout}, which would drop it in a race.
+     * Waits for a lease. A timeout or interrupt cancels the acquisition, and a lease that arrives later is released.
+     * The lease bypasses the {@code timeout} operator, which could drop it in a race.
      *
      * @param acquire the acquire
      * @param limit the longest wait, or null if only the acquire limits it
@@ -111,7 +111,7 @@ public final class BlockingCalls {
     }
 
     /**
-     * Subscribes and waits like {@link #await(Mono)}, but an interrupt only stays set on the thread.
+     * Like {@link #await(Mono)}, but keeps waiting after an interrupt and preserves the interrupt status.
      *
      * @param call the call
      * @param <T> the type of the value

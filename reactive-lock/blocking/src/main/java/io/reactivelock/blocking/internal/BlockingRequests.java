@@ -4,12 +4,12 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spi.LeaseTimes;
 import java.time.Duration;
 
-/** The requests of work that runs on its caller's thread. */
+/** Builds the lock requests of adapters whose work runs on the calling thread. */
 public final class BlockingRequests {
     private BlockingRequests() {}
 
     /**
-     * Fits a time into a store's range. A lease that renews can hold its lock beyond that range.
+     * Clamps a lease time to the range that a store supports. Renewals can still hold the lock for longer.
      *
      * @param wanted the time for which the lock should outlast an outage or a crash
      * @param store the lease times of the store

@@ -4,10 +4,10 @@ import java.sql.Connection;
 import java.sql.SQLException;
 
 /**
- * The guard's limit on a holder's wait for a connection. The guard's {@code DataSource} unwraps to it, for a framework
- * that must see a connection before it knows whether to fence it.
+ * Limits a lock holder's wait for a connection. Unwrap the guard's {@code DataSource} to this type if you must inspect
+ * a connection before deciding whether to fence it.
  */
 public interface BorrowLimit {
-    /** Runs a borrow on this thread, and fails it at the {@code silenceLimit}. */
+    /** Borrows a connection on this thread, and fails if that takes longer than the {@code silenceLimit}. */
     Connection limit(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException;
 }

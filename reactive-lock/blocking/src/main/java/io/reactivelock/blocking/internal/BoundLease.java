@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 
-/** A lease under which threads work, and the outcomes that a guard has seen for their writes. Thread-safe. */
+/** A lease that is bound to a thread and its tasks, with the outcomes of their fenced writes. Thread-safe. */
 public final class BoundLease {
-    /** The depth of a lease that ends with a call of {@code HeldLock.run}, whose frame shows the depth later. */
+    /** The {@link #depth} of a lease scoped to {@code HeldLock.run}, whose stack frame reveals the depth on demand. */
     static final int SCOPED = -1;
 
     /** The {@linkplain Callers#depth depth} of the task that has bound this lease. */
@@ -51,13 +51,13 @@ public final class BoundLease {
     /**
      * Binds a lease to the current thread.
      *
-     * @param isFencedBy tests the key of a guard's fence
-     * @param isScoped whether {@code HeldLock.run} follows at once, which spares a fork-join worker a look at its stack
+     * @param isFencedBy tests whether the guard with a given {@code fence()} key must check this lease
+     * @param isScoped whether {@code HeldLock.run} follows immediately, which saves a stack walk on a fork-join worker
      */
     public static BoundLease of(Lease lease, Predicate<Object> isFencedBy, boolean interrupts, boolean isScoped) {
         BoundLease bound = new BoundLease(lease, isFencedBy, interrupts, isScoped ? SCOPED : Callers.depth());
         bound.owner.add(bound);
-        // The engine keeps its subscribers, and an abandoned lease must stop its renewals. (C9)
+        // Weak, because the engine retains its subscribers, and an abandoned lease must stop renewing. (C9)
         WeakReference<BoundLease> weakly = new WeakReference<>(bound);
         bound.watch.update(
                 lease.lost().subscribe(loss -> Optional.ofNullable(weakly.get()).ifPresent(BoundLease::onLoss)));
@@ -69,7 +69,7 @@ public final class BoundLease {
         threads.forEach(thread -> thread.onLoss(this));
     }
 
-    /** Takes the lease from its holder's thread, and returns false if that has happened before. */
+    /** Unbinds the lease from its holder's thread. Returns false if it was already unbound. */
     public synchronized boolean end() {
         if (hasEnded) {
             return false;
@@ -94,50 +94,50 @@ public final class BoundLease {
     }
 
     /**
-     * Tells whether a new transaction may begin under this lease. A task can outlast the re-entry that has started it,
-     * and then goes on under the outer lease. Its turn decides whether it may still write. (A19)
+     * Returns whether a new transaction may begin under this lease. A task can outlive the nested call that started it,
+     * and then continues under the outer lease. That call's {@link TurnState} decides whether it may write. (A19)
      */
     public boolean isHeld() {
         if (!hasEnded) {
             return lease.isValid();
         }
-        TurnState turn = hasEndedInTime && lease.isReentry() ? KnownTurns.of(lease.token()) : null;
-        return turn != null && turn.isLockHeld();
+        TurnState nested = hasEndedInTime && lease.isReentry() ? KnownTurns.of(lease.token()) : null;
+        return nested != null && nested.isLockHeld();
     }
 
-    /** Tells whether the lease has ended before its holder was done. */
+    /** Returns whether the lease has ended before its holder was done. */
     public boolean isLost() {
         return !lease.isValid() && !hasEndedInTime;
     }
 
-    /** Notes that a guard has accepted the commit of a write. */
+    /** Records that a guard has accepted the commit of a write. */
     public void committed() {
         hasCommitted = true;
     }
 
-    /** Notes that the loss has stopped a step of the work. */
+    /** Records that losing the lease has stopped a step of the work. */
     public void disturbed() {
         wasDisturbed = true;
     }
 
-    /** Notes a commit without a reply. */
+    /** Records a commit whose outcome is unknown. */
     public void maybeCommitted(FencingGuardException outcome) {
         unknown = outcome;
     }
 
-    /** Notes a fence above this lease's token. If the lease is valid, its store is behind the fences. (D4) */
+    /** Records a rejection by a higher fence. If the lease is still valid, its store's tokens are too low. (D4) */
     public void rejectedBy(long highest) {
         if (lease.isValid()) {
             TokenFloors.refusedAmongOthers(lease.token(), highest);
         }
     }
 
-    /** Tells whether the work has committed a fenced write, and a loss has stopped none of its steps. */
+    /** Returns whether the work has committed a fenced write, and a loss has stopped none of its steps. */
     public boolean isSafelyDone() {
         return hasCommitted && !wasDisturbed && unknown == null;
     }
 
-    /** Returns the error for a loss, or null without one. An unknown outcome outranks the loss. */
+    /** Returns the exception for a lost lease, or null if it is not lost. An unknown commit outcome takes priority. */
     public @Nullable RuntimeException loss() {
         Optional<LeaseLoss> loss = isLost() ? BlockingCalls.awaitUninterruptibly(lease.lost()) : Optional.empty();
         FencingGuardException outcome = unknown;

@@ -17,12 +17,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which lease the code on a thread may re-enter. A thread is usually one caller, with two exceptions.
+ * Decides which lease the running code may re-enter. That is normally its thread's lease, with two exceptions:
  *
  * <ul>
- *   <li>A fork-join worker that waits runs other tasks on top of its stack. They see its leases, but are not their
- *       holder. The JDK has no query for the running task, so the stack decides. (A21)
- *   <li>A task that a transaction has started belongs to the turn which that transaction keeps. (A18)
+ *   <li>A waiting fork-join worker runs other tasks on its own stack. They see its leases, but do not hold them. The
+ *       JDK does not expose the running task, so this class inspects the stack. (A21)
+ *   <li>A task started inside a transaction re-enters the nested lease that the transaction holds. (A18)
  * </ul>
  */
 public final class Callers {
@@ -30,18 +30,20 @@ public final class Callers {
 
     private static final ThreadLocal<@Nullable Task> TASK = new ThreadLocal<>();
 
-    /** The turns that the thread's transaction keeps, by their outer leases. */
-    private static final ThreadLocal<@Nullable Map<Lease, Supplier<@Nullable Lease>>> KEPT = new ThreadLocal<>();
+    /** The nested leases that this thread's transaction holds until it completes, by outer lease. */
+    private static final ThreadLocal<@Nullable Map<Lease, Supplier<@Nullable Lease>>> TRANSACTION_LEASES =
+            new ThreadLocal<>();
 
     private Callers() {}
 
     /**
-     * A task with the leases of its submitter.
+     * A task that runs under its submitter's leases.
      *
      * @param own the leases that the submitter itself held
-     * @param turns the turns that it enters in place of some outer leases
+     * @param nestedLeases the nested lease to re-enter instead of each outer lease
      */
-    private record Task(Runnable underLeases, List<BoundLease> own, Map<Lease, Lease> turns) implements Runnable {
+    private record Task(Runnable underLeases, List<BoundLease> own, Map<Lease, Lease> nestedLeases)
+            implements Runnable {
         @Override
         public void run() {
             Task below = TASK.get();
@@ -59,11 +61,11 @@ public final class Callers {
     }
 
     /**
-     * The stack of a thread. Its top part is that of the task which the pool has started last.
+     * A summary of a thread's stack. The current task is the one that the fork-join pool has started last.
      *
-     * @param depth the number of tasks that the pool has started
-     * @param scopes the number of calls of {@code withLock} in the top part
-     * @param isCarried whether a {@link Task} runs in the top part
+     * @param depth the number of tasks on the stack that the pool has started
+     * @param scopes the number of {@code withLock} calls in the current task
+     * @param isCarried whether the current task is running a {@link Task}
      */
     private record Stack(int depth, int scopes, boolean isCarried) {
         private static final Stack UNSHARED = new Stack(0, Integer.MAX_VALUE, true);
@@ -82,7 +84,7 @@ public final class Callers {
             for (Iterator<StackWalker.StackFrame> all = frames.iterator(); all.hasNext(); ) {
                 StackWalker.StackFrame frame = all.next();
                 String type = frame.getClassName();
-                // A task that its caller invokes itself is part of that caller.
+                // A task that is invoked directly, rather than by the pool, counts as part of its caller.
                 depth += startsTask && type.startsWith(ForkJoinPool.class.getName()) ? 1 : 0;
                 startsTask = type.equals(ForkJoinTask.class.getName())
                         && frame.getMethodName().equals("doExec");
@@ -100,22 +102,22 @@ public final class Callers {
         return Stack.ofThread().depth();
     }
 
-    /** Tells whether the thread has a lease of a lock that belongs to other code than the caller. */
-    public static boolean seesForeignLease(String name) {
+    /** Returns whether the thread has a lease on this lock that belongs to another task. */
+    public static boolean isHeldByAnotherTask(String name) {
         Task task = TASK.get();
         if ((task == null && !(Thread.currentThread() instanceof ForkJoinWorkerThread))
                 || ThreadLeases.named(name).isEmpty()) {
             return false;
         }
         Lease innermost = ThreadLeases.named(name).orElseThrow();
-        TurnState turn = KnownTurns.of(innermost.token());
-        if (turn == null ? !innermost.isValid() : !turn.isLockHeld()) {
-            return false; // a carried task has outlasted the lock, which nobody can re-enter now
+        TurnState nested = KnownTurns.of(innermost.token());
+        if (nested == null ? !innermost.isValid() : !nested.isLockHeld()) {
+            return false; // a propagated task has outlived the lock, which nobody can re-enter now
         }
         return own(task).stream().noneMatch(bound -> bound.lease().equals(innermost));
     }
 
-    /** Returns the leases of the thread whose holder is the caller. */
+    /** Returns those of the thread's leases that the current task holds. */
     private static List<BoundLease> own(@Nullable Task task) {
         List<BoundLease> all = ThreadLeases.all();
         if (task == null && !(Thread.currentThread() instanceof ForkJoinWorkerThread)) {
@@ -135,51 +137,51 @@ public final class Callers {
         return own;
     }
 
-    /** Returns a task that runs as a branch of the current caller. */
+    /** Wraps a task so that it can re-enter the caller's locks on another thread. */
     public static Runnable carrying(Runnable task) {
         Runnable underLeases = ThreadLeases.propagating(task);
         if (underLeases.equals(task)) {
             return task;
         }
         Task running = TASK.get();
-        Map<Lease, Supplier<@Nullable Lease>> kept = KEPT.get();
+        Map<Lease, Supplier<@Nullable Lease>> kept = TRANSACTION_LEASES.get();
         if (kept == null) {
-            return new Task(underLeases, own(running), running == null ? Map.of() : running.turns());
+            return new Task(underLeases, own(running), running == null ? Map.of() : running.nestedLeases());
         }
-        Map<Lease, Lease> turns = new HashMap<>(running == null ? Map.of() : running.turns());
-        kept.forEach((outer, turn) -> {
-            Lease lease = turn.get();
+        Map<Lease, Lease> nestedLeases = new HashMap<>(running == null ? Map.of() : running.nestedLeases());
+        kept.forEach((outer, nested) -> {
+            Lease lease = nested.get();
             TurnState state = lease == null ? null : KnownTurns.of(lease.token());
             if (lease != null && state != null && state.shareWithTask()) {
-                turns.put(outer, lease);
+                nestedLeases.put(outer, lease);
             }
         });
-        return new Task(underLeases, own(running), turns);
+        return new Task(underLeases, own(running), nestedLeases);
     }
 
-    /** Returns the lease that a request of the caller re-enters. It may have ended. */
+    /** Returns the lease that a reentrant request for this lock would re-enter. It may have ended. */
     public static Optional<Lease> outerLease(String name) {
         Task task = TASK.get();
         Optional<Lease> innermost = ThreadLeases.named(name);
-        return task == null ? innermost : innermost.map(lease -> inPlaceOf(lease, task));
+        return task == null ? innermost : innermost.map(lease -> resolveNested(lease, task));
     }
 
-    /** A task of a task can have got a turn inside a turn. */
-    private static Lease inPlaceOf(Lease lease, Task task) {
-        Lease turn = task.turns().get(lease);
-        return turn == null ? lease : inPlaceOf(turn, task);
+    /** Resolves a lease to its innermost nested lease. A task started by another task can have several levels. */
+    private static Lease resolveNested(Lease lease, Task task) {
+        Lease nested = task.nestedLeases().get(lease);
+        return nested == null ? lease : resolveNested(nested, task);
     }
 
-    /** Lets the tasks that the current thread starts enter a turn, until the returned action runs on this thread. */
-    public static Runnable lendToTasks(Lease outer, Supplier<@Nullable Lease> turn) {
-        Map<Lease, Supplier<@Nullable Lease>> known = KEPT.get();
+    /** Shares a nested lease with the tasks that this thread starts, until it runs the returned action. */
+    public static Runnable shareWithTasks(Lease outer, Supplier<@Nullable Lease> nested) {
+        Map<Lease, Supplier<@Nullable Lease>> known = TRANSACTION_LEASES.get();
         Map<Lease, Supplier<@Nullable Lease>> kept = known == null ? new HashMap<>() : known;
-        KEPT.set(kept);
-        kept.put(outer, turn);
+        TRANSACTION_LEASES.set(kept);
+        kept.put(outer, nested);
         return () -> {
             kept.remove(outer);
             if (kept.isEmpty()) {
-                KEPT.remove();
+                TRANSACTION_LEASES.remove();
             }
         };
     }

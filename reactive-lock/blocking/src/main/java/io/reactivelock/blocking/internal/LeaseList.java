@@ -10,11 +10,11 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leases of one thread in the order of their arrival. A batch can hold thousands, so only {@link #toList} visits
- * them all. The references are weak, because ShedLock lets a caller abandon an expired lock. Not thread-safe.
+ * One thread's leases, in the order in which they were added. A batch job can hold thousands, so only {@link #toList}
+ * visits them all. The references are weak, because ShedLock lets a caller abandon an expired lock. Not thread-safe.
  */
 final class LeaseList {
-    /** The entries of each lock name, the innermost last. A name has several after a re-entry, or for permits. */
+    /** The entries by lock name, innermost last. Nested calls and permits give a name several entries. */
     private final Map<String, List<Entry>> byName = new HashMap<>();
 
     private @Nullable Entry oldest;
@@ -78,7 +78,7 @@ final class LeaseList {
         return entry == null ? null : entry.get();
     }
 
-    /** Returns a new list, the innermost last. Each call of a fenced connection needs one, so it uses no stream. */
+    /** Returns a new list, innermost last. Avoids streams, because every call on a fenced connection gets here. */
     List<BoundLease> toList() {
         List<BoundLease> alive = new ArrayList<>(byName.size());
         for (Entry entry = oldest; entry != null; entry = entry.newer) {
@@ -103,7 +103,7 @@ final class LeaseList {
         return null;
     }
 
-    /** Leaves the entry's own links, so that a loop can go on from it. */
+    /** Removes an entry but keeps its own links, so that an iteration can continue from it. */
     private void unlink(Entry entry) {
         if (entry.older == null) {
             oldest = entry.newer;

@@ -7,8 +7,8 @@ import io.reactivelock.shared.internal.ForeignType;
 import io.reactivelock.shared.internal.HiddenPart;
 
 /**
- * Recognises Netty's event loops, and so those of Vert.x and Lettuce, without a dependency on Netty. The class of the
- * thread cannot tell: Vert.x workers and Netty's executors for blocking handlers have the same one.
+ * Recognises Netty event loops, including those of Vert.x and Lettuce, without depending on Netty. The thread's class
+ * is not enough, because Vert.x workers and Netty's executors for blocking handlers use the same class.
  */
 final class NettyThreads {
     private static final ForeignType EVENT_LOOPS = named("io.netty.channel.EventLoop");

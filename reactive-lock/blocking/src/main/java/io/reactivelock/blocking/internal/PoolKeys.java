@@ -7,8 +7,8 @@ import java.util.Set;
 import java.util.WeakHashMap;
 
 /**
- * The further keys under which callers know the fence of a pool. A guard can be built on a proxy or a router, while the
- * pools below check the statements. A lease that names that guard must reach those pools too. Thread-safe.
+ * Aliases for a pool's fence key. A guard can be created on a proxy or router, while the pools inside it check the
+ * statements. A lease that is restricted to that guard must apply to those pools too. Thread-safe.
  */
 public final class PoolKeys {
     /** Weak on both sides, because a wrapper refers to its pool. */
@@ -16,26 +16,26 @@ public final class PoolKeys {
 
     private PoolKeys() {}
 
-    /** Notes that a lease for the key is also a lease for the pool. */
+    /** Makes a key an alias of the pool. */
     public static synchronized void add(Object pool, Object key) {
         KEYS.computeIfAbsent(pool, first -> Collections.newSetFromMap(new WeakHashMap<>()))
                 .add(key);
     }
 
-    /** Notes that each lease for a wrapper is also a lease for the pool. */
+    /** Makes a wrapper and all its aliases refer to the pool too. */
     static synchronized void addWrapper(Object pool, Object wrapper) {
-        if (!isFurtherKey(wrapper, pool)) {
+        if (!isAlias(wrapper, pool)) {
             add(pool, wrapper);
             List.copyOf(KEYS.getOrDefault(wrapper, Set.of())).forEach(key -> add(pool, key));
         }
     }
 
-    /** Tells whether a key means a pool. */
-    public static boolean means(Object key, Object pool) {
-        return key.equals(pool) || isFurtherKey(key, pool);
+    /** Returns whether a key is the pool or one of its aliases. */
+    public static boolean refersTo(Object key, Object pool) {
+        return key.equals(pool) || isAlias(key, pool);
     }
 
-    private static synchronized boolean isFurtherKey(Object key, Object pool) {
+    private static synchronized boolean isAlias(Object key, Object pool) {
         return KEYS.getOrDefault(pool, Set.of()).contains(key);
     }
 }

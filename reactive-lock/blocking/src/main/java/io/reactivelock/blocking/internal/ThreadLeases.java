@@ -14,18 +14,19 @@ import org.jspecify.annotations.Nullable;
 import reactor.util.context.Context;
 
 /**
- * The leases of one thread, and the effect of a loss on that thread. The monitor is never held during a wait.
+ * Holds one thread's leases, and stops its work when one is lost. The monitor is never held while waiting.
  *
  * <pre>{@code
- * the thread is in       a loss causes
+ * the thread is in       a lost lease causes
  * ---------------------  ---------------------------------------------------------------------------------
- * the work's own code    an interrupt
- * a fenced statement     a cancel; an interrupt would close a virtual thread's socket, and stop no statement
+ * application code       an interrupt
+ * a fenced statement     a cancel; an interrupt would close a virtual thread's socket, but not stop the SQL
  * another driver call    nothing, so that a commit reports its true outcome
  * unfenced work          nothing
  * }</pre>
  *
- * <p>Each of these calls takes the interrupt back, and sets it again at its end. So does the end of a lease.
+ * <p>In the last three cases, an interrupt from an earlier loss is cleared during the call and restored afterwards.
+ * Unbinding a lease clears it too, unless another lease is still lost.
  */
 public final class ThreadLeases {
     private static final ThreadLocal<@Nullable ThreadLeases> CURRENT = new ThreadLocal<>();
@@ -68,7 +69,7 @@ public final class ThreadLeases {
         return own == null ? List.of() : own.list();
     }
 
-    /** Returns the leases that the current thread's statements must present to a fence. */
+    /** Returns the current thread's leases that a guard must check, given its {@code fence()} key. */
     public static List<BoundLease> fencedBy(Object fence) {
         ThreadLeases own = CURRENT.get();
         if (own == null) {
@@ -96,7 +97,7 @@ public final class ThreadLeases {
         return own == null ? Optional.empty() : own.find(name, lease -> true);
     }
 
-    /** Like {@link #named}, for a lease that the current thread has bound itself, and did not get with a task. */
+    /** Like {@link #named}, but ignores leases that were propagated from another thread. */
     public static Optional<Lease> ownNamed(String name) {
         ThreadLeases own = CURRENT.get();
         return own == null ? Optional.empty() : own.find(name, lease -> lease.owner == own);
@@ -119,9 +120,9 @@ public final class ThreadLeases {
     }
 
     /**
-     * Runs a call that no interrupt of a loss may reach.
+     * Runs a call during which a lost lease does not interrupt the thread.
      *
-     * @param cancel gets each lease that is lost during the call, and must not block; null if nothing may stop the call
+     * @param cancel receives each lease that is lost during the call, and must not block; null if the call must finish
      */
     public static <T extends @Nullable Object, E extends Throwable> T shielded(
             @Nullable Consumer<BoundLease> cancel, Call<T, E> call) throws E {
@@ -182,20 +183,20 @@ public final class ThreadLeases {
     synchronized void add(BoundLease lease) {
         leases.add(lease);
         lease.threads.add(this);
-        noteIfLost(lease); // a task can start after the loss
+        recordIfLost(lease); // a task can start after the loss
     }
 
-    private void noteIfLost(BoundLease lease) {
+    private void recordIfLost(BoundLease lease) {
         if (lease.wantsInterrupt() && leases.contains(lease) && !lost.contains(lease)) {
             lost.add(lease);
         }
     }
 
-    /** Takes back the interrupt of this lease, but not that of an enclosing one. */
+    /** Removes a lease and clears the interrupt that it has caused, unless an enclosing lease is lost too. */
     synchronized void remove(BoundLease lease) {
         boolean isOwnThread = Thread.currentThread() == thread;
         if (isOwnThread) {
-            takeInterruptBack();
+            clearOwnInterrupt();
         }
         leases.remove(lease);
         lost.remove(lease);
@@ -211,7 +212,7 @@ public final class ThreadLeases {
     }
 
     synchronized void onLoss(BoundLease lease) {
-        noteIfLost(lease);
+        recordIfLost(lease);
         if (cancel != null) {
             cancel.accept(lease);
         }
@@ -219,7 +220,7 @@ public final class ThreadLeases {
     }
 
     private synchronized @Nullable Consumer<BoundLease> enter(@Nullable Consumer<BoundLease> stop) {
-        takeInterruptBack();
+        clearOwnInterrupt();
         shields++;
         Consumer<BoundLease> outer = cancel;
         cancel = stop;
@@ -232,7 +233,7 @@ public final class ThreadLeases {
         interruptIfLost();
     }
 
-    /** Leaves an interrupt of other code alone, so that it is not taken back later. */
+    /** Skips a thread that other code has interrupted, so that this class never clears that interrupt. */
     private void interruptIfLost() {
         if (shields == 0 && !thread.isInterrupted() && wantsInterrupt()) {
             hasInterrupted = true;
@@ -250,8 +251,8 @@ public final class ThreadLeases {
         return false;
     }
 
-    /** A missing interrupt has ended a wait of the work. */
-    private void takeInterruptBack() {
+    /** Clears the interrupt that this class has set. If it is already cleared, it has aborted a wait in the work. */
+    private void clearOwnInterrupt() {
         if (hasInterrupted && !Thread.interrupted()) {
             list().forEach(BoundLease::disturbed);
         }

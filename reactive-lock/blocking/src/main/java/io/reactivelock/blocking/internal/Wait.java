@@ -8,7 +8,7 @@ import java.util.concurrent.locks.Lock;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** The deadline of one call to a lock, and its reaction to an interrupt. All steps of the call share them. */
+/** The deadline and interrupt policy that all steps of one blocking call share. */
 public record Wait(long deadline, boolean interruptible) {
     /** A century, which leaves room for arithmetic in nanoseconds. */
     public static final Duration ENDLESS = Duration.ofDays(36_500);
@@ -24,7 +24,7 @@ public record Wait(long deadline, boolean interruptible) {
         boolean within(Wait wait) throws InterruptedException;
     }
 
-    /** Runs a call whose waits only keep an interrupt for later. */
+    /** Runs a call that keeps waiting after an interrupt, and preserves the interrupt status. */
     public static boolean uninterruptibly(Duration time, Call call) {
         try {
             return call.within(of(time, false));
@@ -46,7 +46,7 @@ public record Wait(long deadline, boolean interruptible) {
         return remaining().isZero();
     }
 
-    /** A wait that ignores interrupts is either zero or endless, as in {@link Lock}. */
+    /** Acquires a permit. An uninterruptible wait is either zero or unlimited, as in {@link Lock}. */
     public boolean enter(Semaphore gate) throws InterruptedException {
         if (interruptible) {
             return gate.tryAcquire(remaining().toNanos(), TimeUnit.NANOSECONDS);

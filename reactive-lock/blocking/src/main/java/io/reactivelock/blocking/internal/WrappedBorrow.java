@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One request of a thread to a wrapper or a router of pools. It tells whether a fence below has dealt with the
- * connection, which the connection itself cannot always show.
+ * Tracks one {@code getConnection} call on a wrapper or router. The fences of the pools inside it report here, so that
+ * the wrapper's fence knows whether the connection is already handled. The connection cannot always reveal that.
  */
 public final class WrappedBorrow implements AutoCloseable {
     private static final ThreadLocal<@Nullable WrappedBorrow> CURRENT = new ThreadLocal<>();
 
     private final @Nullable WrappedBorrow outer = CURRENT.get();
     private final Object wrapper;
-    private final List<Connection> lent = new ArrayList<>(1);
+    private final List<Connection> handedOut = new ArrayList<>(1);
 
     private WrappedBorrow(Object wrapper) {
         this.wrapper = wrapper;
@@ -27,41 +27,44 @@ public final class WrappedBorrow implements AutoCloseable {
         return borrow;
     }
 
-    /** Notes that the fence of a pool lends a connection on this thread, so that the wrapper's leases are its own. */
-    public static void serve(Object pool) {
+    /** Makes the leases of the wrapper that this thread is calling, if any, apply to the pool too. */
+    public static void linkPool(Object pool) {
         WrappedBorrow borrow = CURRENT.get();
         if (borrow != null) {
             PoolKeys.addWrapper(pool, borrow.wrapper);
         }
     }
 
-    /** Notes the connection that a fence has lent on this thread, and returns it. */
-    public static Connection lent(Connection connection) {
+    /** Records a connection that a fence is handing out on this thread, and returns it. */
+    public static Connection handOut(Connection connection) {
         WrappedBorrow borrow = CURRENT.get();
         if (borrow != null) {
-            borrow.lent.add(connection);
+            borrow.handedOut.add(connection);
         }
         return connection;
     }
 
-    /** Tells whether a fence lies below a connection, as when a wrapper lends one that it has kept. */
+    /** Returns whether a connection is or wraps a fenced one, as when a wrapper reuses an earlier connection. */
     public static boolean isFenced(Connection connection) {
         try {
             return connection.isWrapperFor(WrappedBorrow.class);
-        } catch (SQLException | UnsupportedOperationException noAnswer) {
+        } catch (SQLException | UnsupportedOperationException unknown) {
             return false;
         }
     }
 
-    /** A closed connection does not count, because a router can borrow one only to look up its target. */
-    public boolean isServed() {
-        return lent.stream().anyMatch(WrappedBorrow::mayBeOpen);
+    /**
+     * Returns whether an inner fence has handed out a connection. Closed ones do not count, because a router can borrow
+     * one just to look up its target.
+     */
+    public boolean isHandled() {
+        return handedOut.stream().anyMatch(WrappedBorrow::mayBeOpen);
     }
 
     private static boolean mayBeOpen(Connection connection) {
         try {
             return !connection.isClosed();
-        } catch (SQLException noAnswer) {
+        } catch (SQLException unknown) {
             return true;
         }
     }

@@ -1,4 +1,14 @@
-/** The waits and the leases of threads that block. This package is not API: it changes without notice. */
+/**
+ * Blocking waits and thread-bound leases. This package is not API, and changes without notice.
+ *
+ * <p>The blocking client waits for a lease in {@code BlockingCalls}, wraps it in a {@code BoundLease}, and adds that to
+ * the thread's {@code ThreadLeases}. A fenced JDBC connection reads the leases from there for each statement, and
+ * records its commits in the {@code BoundLease}. If a lease is lost, {@code ThreadLeases} interrupts the thread or
+ * cancels its statement. {@code Callers} decides which lease a nested call may re-enter.
+ *
+ * <p>{@code PoolKeys}, {@code WrappedBorrow} and {@code BorrowLimit} let the JDBC guard and the Spring starter
+ * cooperate on pools inside wrappers and routers.
+ */
 @NullMarked
 package io.reactivelock.blocking.internal;
 

@@ -80,8 +80,7 @@ final class GuardOfPool {
     /** Returns null if the database is known to have no guard. */
     @Nullable
     JdbcFencingGuard guard() {
-        boolean isOtherProduct =
-                fence != null && !fence.isWrapper() && fence.access().state() == PoolState.OTHER_PRODUCT;
+        boolean isOtherProduct = fence != null && !fence.isWrapper() && fence.state() == PoolState.OTHER_PRODUCT;
         return unavailableReason == null && !isOtherProduct ? guard : null;
     }
 

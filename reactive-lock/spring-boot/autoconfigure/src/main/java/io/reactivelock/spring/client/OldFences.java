@@ -36,9 +36,8 @@ record OldFences(ConfigurableListableBeanFactory beans, Duration age) {
     private List<PoolFence> primaryPools() {
         return beans.getBeanProvider(FencedPools.class).stream()
                 .flatMap(pools -> pools.all().stream())
-                .filter(pool -> pool.role() != PoolFence.Role.OTHER
-                        && !pool.isWrapper()
-                        && pool.access().state() != PoolState.EXCLUDED)
+                .filter(pool ->
+                        pool.role() != PoolFence.Role.OTHER && !pool.isWrapper() && pool.state() != PoolState.EXCLUDED)
                 .toList();
     }
 
@@ -63,8 +62,7 @@ record OldFences(ConfigurableListableBeanFactory beans, Duration age) {
     private Mono<Long> deleteIfFenced(PoolFence pool) {
         return pool.probe()
                 .timeout(pool.guard().options().replyTimeout())
-                .then(Mono.defer(
-                        () -> pool.access().state() == PoolState.FENCED ? deleteThrough(pool.guard()) : Mono.empty()));
+                .then(Mono.defer(() -> pool.state() == PoolState.FENCED ? deleteThrough(pool.guard()) : Mono.empty()));
     }
 
     private Mono<Long> deleteThrough(FencingGuard guard) {

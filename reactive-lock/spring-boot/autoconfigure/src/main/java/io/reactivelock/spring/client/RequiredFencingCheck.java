@@ -44,7 +44,7 @@ final class RequiredFencingCheck {
             return Mono.empty();
         }
         return query.then(Mono.fromRunnable(() -> {
-            PoolState state = pool.access().state();
+            PoolState state = pool.state();
             if (hasStarted && isUnfenced(state)) {
                 throw new FencingGuardException(
                         FencingGuardException.Kind.PERMANENT, violation(pool.name(), state) + " " + ACTION, null);

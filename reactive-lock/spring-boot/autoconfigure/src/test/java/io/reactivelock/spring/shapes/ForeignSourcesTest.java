@@ -48,8 +48,7 @@ class ForeignSourcesTest {
         source.inTransaction(() -> {
             shop.sale("plain", earlier).run();
             assertThatThrownBy(() -> shop.sales().locked(sku, shop.sale("plain", sku)))
-                    .hasStackTraceContaining(
-                            "cannot use the pool 'dataSource': it lends the connection of a transaction");
+                    .hasStackTraceContaining("cannot use the pool 'dataSource': it manages its own transactions");
             shop.sale("plain", earlier).run();
         });
 
@@ -115,7 +114,7 @@ class ForeignSourcesTest {
             walled.setFilters("wall");
 
             assertThatThrownBy(() -> shop.start(walled, "reactive-lock.initialize-schema=never"))
-                    .hasMessageContainingAll("cannot carry the SQL of the locks", "wall filter")
+                    .hasMessageContainingAll("rejects the lock store's SQL", "wall filter")
                     .hasMessageNotContaining("network");
         }
     }

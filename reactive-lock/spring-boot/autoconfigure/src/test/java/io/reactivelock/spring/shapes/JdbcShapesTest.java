@@ -380,7 +380,7 @@ class JdbcShapesTest {
         withBean(Selecting.class, () -> new Selecting(main.driver(), main.driver()));
 
         assertThat(Applications.pools(shop.context())).containsEntry("further", PoolState.HIDDEN_TENANTS);
-        assertThat(output.getAll().lines().filter(line -> line.contains("Hibernate finds this provider by itself")))
+        assertThat(output.getAll().lines().filter(line -> line.contains("looks this provider up as a bean")))
                 .singleElement()
                 .asString()
                 .contains("further");

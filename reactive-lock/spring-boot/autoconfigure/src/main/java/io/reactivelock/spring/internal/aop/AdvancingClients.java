@@ -46,8 +46,8 @@ public final class AdvancingClients {
 
     static boolean isFenced(FencingGuard guard, FencedPools pools) {
         return pools.all().stream()
-                .anyMatch(fence -> fence.access().state() == PoolState.FENCED
-                        && fence.guard().equals(guard));
+                .anyMatch(fence ->
+                        fence.state() == PoolState.FENCED && fence.guard().equals(guard));
     }
 
     private BlockingLockClient create(FencingGuard guard) {

@@ -9,14 +9,14 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.util.ClassUtils;
 
 /**
- * Factory of guards for the application's database. MySQL and MariaDB have a guard only if the application adds
- * {@code fencing-guard-mysql}. Without it, the starter leaves these databases alone.
+ * Creates R2DBC guards for the application's database. MySQL and MariaDB need {@code fencing-guard-mysql} on the class
+ * path. Without it, the starter leaves these databases alone.
  */
 public record Guards(ConnectionFactory pool, @Nullable ClassLoader loader) {
     public static final String MYSQL_GUARD = "io.reactivelock.fencing.mysql.MySqlFencingGuard";
 
     public Guards {
-        pool = OwnFactories.forGuard(pool);
+        pool = LibraryConnectionFactories.forGuard(pool);
     }
 
     /** Returns whether a guard exists for this database, even if it is not on the class path. */
@@ -43,7 +43,7 @@ public record Guards(ConnectionFactory pool, @Nullable ClassLoader loader) {
         return isMySql ? MySql.create(pool, options) : R2dbcFencingGuard.create(pool, options);
     }
 
-    /** A class of its own, so that the JVM loads the optional guard only on demand. */
+    /** Isolates the optional dependency on the MySQL guard. */
     private static final class MySql {
         static R2dbcFencingGuard create(ConnectionFactory pool, FencingGuardOptions options) {
             return MySqlFencingGuard.create(pool, options);

@@ -25,7 +25,10 @@ public enum SqlDatabase {
         return id;
     }
 
-    /** The drivers for MySQL and MariaDB each report their own name, whichever server they connect to. */
+    /**
+     * Returns whether the pool uses this database. The MySQL and MariaDB drivers report their own name, whichever of
+     * the two servers they connect to.
+     */
     public boolean isBehind(ConnectionFactory pool) {
         String driver = pool.getMetadata().getName();
         return this == MYSQL ? driver.equals("MySQL") || driver.equals("MariaDB") : driver.equals("PostgreSQL");
@@ -37,6 +40,6 @@ public enum SqlDatabase {
             throw StartupException.otherDatabaseForLocks(
                     title, id, pool.getMetadata().getName());
         }
-        return OwnFactories.forLocks(pool);
+        return LibraryConnectionFactories.forLocks(pool);
     }
 }

@@ -20,8 +20,8 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The two SQL schemas of this library, with their startup checks and the explanation of their errors. An application
- * may have the classes of only one, so each method uses either the lock backend or the guard.
+ * The library's two SQL schemas, with their startup checks and failure analysis. The class path may have only the lock
+ * backend or only the guard, so no method uses both.
  */
 public enum SqlSchema {
     LOCKS(
@@ -35,7 +35,7 @@ public enum SqlSchema {
             "io/reactivelock/fencing/%s/fencing_guard.sql",
             "fencing-guard-%s");
 
-    /** Applications configure this logger by its released name. */
+    /** The logger name must not change, because applications may configure it. */
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.SqlSchema");
 
     /** Codes for an undefined column: PostgreSQL's SQLSTATE, then MySQL's error number, as in the sets below. */
@@ -44,12 +44,11 @@ public enum SqlSchema {
     /** Codes for an undefined table, and an undefined function or procedure. */
     private static final Set<String> UNDEFINED = Set.of("42P01", "42883", "1146", "1305");
 
-    /** Codes for a missing privilege, and each PostgreSQL schema's own state for "not the owner". */
+    /** Codes for a missing privilege, including the custom SQLSTATEs for "not the owner" on PostgreSQL. */
     private static final Set<String> FORBIDDEN = Set.of("42501", "FG009", "RL003", "1044", "1142", "1227", "1370");
 
-    private static final String WITHOUT_FIREWALL =
-            "Remove wall from the filters of the pool that holds the locks and of"
-                    + " each pool that locked code writes to. Other pools can keep it.";
+    private static final String WITHOUT_FIREWALL = "Remove the wall filter from the pool that holds the locks and from"
+            + " each pool that locked code writes to. Other pools can keep it.";
 
     private static final boolean HAS_R2DBC =
             ClassUtils.isPresent("io.r2dbc.spi.R2dbcException", SqlSchema.class.getClassLoader());
@@ -82,7 +81,7 @@ public enum SqlSchema {
         return artifact.formatted(database.id()) + (this == GUARD && database == SqlDatabase.MYSQL ? "-sql" : "");
     }
 
-    /** Names the call in its error, and lets {@link #analyze} recognise a failed creation of the lock schema. */
+    /** Marks a failure to create the lock schema, so that its message says so and {@link #analyze} recognises it. */
     public static Mono<Void> creatingForLocks(Mono<Void> createSchema) {
         return createSchema.onErrorMap(
                 LockBackendException.class,
@@ -99,7 +98,7 @@ public enum SqlSchema {
                 .onErrorMap(
                         SqlFirewall::hasCaused,
                         failure -> new StartupException(
-                                "The DataSource cannot carry the SQL of the locks: " + failure.getMessage() + ".",
+                                "The DataSource rejects the lock store's SQL: " + failure.getMessage() + ".",
                                 WITHOUT_FIREWALL));
     }
 
@@ -117,7 +116,7 @@ public enum SqlSchema {
                 .onErrorReturn(FailureReason.ENFORCED_TRIGGERS_BROKEN::isOf, true); // only a guard can repair them
     }
 
-    /** Only logs the error of a check, because the database may recover a moment later. */
+    /** Logs a failed check instead of failing startup, because the database may recover a moment later. */
     private Mono<Void> warn(Throwable failure) {
         return Mono.fromRunnable(
                 () -> LOG.warn("Could not verify the schema of " + owner + ": " + failure.getMessage()));
@@ -138,15 +137,15 @@ public enum SqlSchema {
 
     /** Explains a schema that is missing or could not be created. Returns null for any other error. */
     public @Nullable FailureAnalysis analyze(Throwable failure) {
-        SqlDatabase database = isOfMySql(failure) ? SqlDatabase.MYSQL : SqlDatabase.POSTGRESQL;
-        boolean isOfJdbc =
+        SqlDatabase database = isFromMySql(failure) ? SqlDatabase.MYSQL : SqlDatabase.POSTGRESQL;
+        boolean isFromJdbc =
                 Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(SQLException.class::isInstance);
-        String byTheOwner = "let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
+        String runAsOwner = "let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
                 + artifact(database) + " as the owner of the schema";
         if (isMissing(failure)) {
             return new FailureAnalysis(
                     "The schema of " + owner + " is missing or outdated: " + failure.getMessage() + ".",
-                    "Set reactive-lock.initialize-schema=always, or " + byTheOwner + ". In tests and development,"
+                    "Set reactive-lock.initialize-schema=always, or " + runAsOwner + ". In tests and development,"
                             + " reactive-lock.store=memory needs no schema.",
                     failure);
         }
@@ -154,7 +153,8 @@ public enum SqlSchema {
             return new FailureAnalysis(
                     "The application's database user lacks a permission for the schema of " + owner + ": "
                             + failure.getMessage() + ".",
-                    "Set " + property.formatted(isOfJdbc ? "jdbc" : database.id()) + "=never, and " + byTheOwner + ".",
+                    "Set " + property.formatted(isFromJdbc ? "jdbc" : database.id()) + "=never, and " + runAsOwner
+                            + ".",
                     failure);
         }
         return FailureReason.SCHEMA_NOT_CREATED.isOf(failure)
@@ -170,28 +170,33 @@ public enum SqlSchema {
 
     /** Returns MySQL's error number, because its SQLSTATEs are too coarse, or else the SQLSTATE. */
     private static String code(Throwable failure) {
-        SQLException reply = reply(failure);
-        if (reply == null) {
+        SQLException error = serverError(failure);
+        if (error == null) {
             return "";
         }
-        return isOfMySql(failure) ? Integer.toString(reply.getErrorCode()) : Objects.toString(reply.getSQLState(), "");
+        return isFromMySql(failure)
+                ? Integer.toString(error.getErrorCode())
+                : Objects.toString(error.getSQLState(), "");
     }
 
-    /** PostgreSQL has no error numbers. Without an error of the server, its guard finds only idle triggers. */
-    private static boolean isOfMySql(Throwable failure) {
-        SQLException reply = reply(failure);
+    /**
+     * Infers the database from a failure. Only MySQL has error numbers. Of the failures without a server error, only
+     * disabled triggers are reported on PostgreSQL.
+     */
+    private static boolean isFromMySql(Throwable failure) {
+        SQLException error = serverError(failure);
         return failure.getCause() == null
                 ? !FailureReason.FENCE_TRIGGERS_OFF.isOf(failure)
-                : reply != null && reply.getErrorCode() > 0;
+                : error != null && error.getErrorCode() > 0;
     }
 
-    /** Returns the server's error in the form of JDBC, whichever driver has received it. */
-    private static @Nullable SQLException reply(Throwable failure) {
-        if (failure.getCause() instanceof SQLException reply) {
-            return reply;
+    /** Returns the server's error as an {@link SQLException}, for both JDBC and R2DBC. */
+    private static @Nullable SQLException serverError(Throwable failure) {
+        if (failure.getCause() instanceof SQLException error) {
+            return error;
         }
-        return HAS_R2DBC && failure.getCause() instanceof R2dbcException reply
-                ? new SQLException(reply.getMessage(), reply.getSqlState(), reply.getErrorCode())
+        return HAS_R2DBC && failure.getCause() instanceof R2dbcException error
+                ? new SQLException(error.getMessage(), error.getSqlState(), error.getErrorCode())
                 : null;
     }
 }

@@ -9,8 +9,8 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * Filter that keeps an application's {@code DataSource} on Boot 3. The starter brings an R2DBC driver, for which Boot 3
- * would demand a URL and turn the {@code DataSource} off. Boot 4 does so only with its own starter for R2DBC.
+ * Skips Spring Boot 3's R2DBC auto-configuration in a JDBC application. The starter includes an R2DBC driver, so Boot 3
+ * would require an R2DBC URL and create no {@code DataSource}. Boot 4 does that only with its own R2DBC starter.
  */
 final class UnusedR2dbcDriver implements AutoConfigurationImportFilter, EnvironmentAware, BeanClassLoaderAware {
     private static final String BOOT_3_CLASS = "org.springframework.boot.autoconfigure.r2dbc.R2dbcAutoConfiguration";

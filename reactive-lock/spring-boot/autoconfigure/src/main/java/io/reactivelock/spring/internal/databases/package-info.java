@@ -1,4 +1,8 @@
-/** The SQL databases of the locks and the guard: their products, their schemas, and the factories to use. */
+/**
+ * Database support for the auto-configurations. {@code SqlDatabase} identifies the product behind an R2DBC pool,
+ * {@code Guards} creates its guard, and {@code LibraryConnectionFactories} keeps the library's statements out of the
+ * application's transactions. {@code SqlSchema} checks the schemas at startup and explains the failures.
+ */
 @NullMarked
 package io.reactivelock.spring.internal.databases;
 

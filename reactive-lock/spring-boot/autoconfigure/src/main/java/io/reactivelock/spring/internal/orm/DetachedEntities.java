@@ -22,13 +22,14 @@ import org.hibernate.persister.entity.EntityPersister;
 import org.springframework.dao.OptimisticLockingFailureException;
 
 /**
- * The entities that a lock has detached from an open session of Hibernate. The caller still has them, and expects that the
- * next commit stores their changes, as it does without a lock. This class keeps that promise, unless the row has changed
- * since the caller's read: the commit then fails, because the change would overwrite another holder's.
+ * Tracks the entities that were detached from an open Hibernate session when a lock was acquired. The caller still
+ * references them, and expects the next commit to save their changes, as it would without a lock. This class saves
+ * them, unless the row has changed since it was read. The commit then fails, rather than overwrite another lock
+ * holder's update.
  */
 @SuppressWarnings("serial") // Hibernate's listeners are serialisable, but an open request is never serialised
 final class DetachedEntities implements SessionEventListener {
-    private static final Map<Object, DetachedEntities> OF_SESSIONS = new ConcurrentHashMap<>();
+    private static final Map<Object, DetachedEntities> BY_SESSION = new ConcurrentHashMap<>();
     private static final Set<Object> FACTORIES =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
@@ -40,35 +41,34 @@ final class DetachedEntities implements SessionEventListener {
     }
 
     static boolean exist() {
-        return !OF_SESSIONS.isEmpty();
+        return !BY_SESSION.isEmpty();
     }
 
     /**
-     * Remembers the entities of a session that is about to be cleared, and returns false if it is not Hibernate's.
+     * Takes snapshots of the entities of a session that is about to be cleared.
      *
-     * @throws IllegalStateException if an entity has changes that are not stored
+     * @return false if the JPA provider is not Hibernate
+     * @throws IllegalStateException if an entity has unsaved changes
      */
     static boolean watch(EntityManager entities, String lock) {
         if (!(entities.getDelegate() instanceof SessionImplementor session)) {
             return false;
         }
         if (isDirty(session)) {
-            throw new IllegalStateException("an entity was changed before lock '" + lock + "' and is not stored;"
-                    + " load and change it inside the lock, or store it before");
+            throw new IllegalStateException("an entity was changed before lock '" + lock + "' and has not been saved;"
+                    + " load and change it inside the lock, or save it first");
         }
         for (Map.Entry<Object, EntityEntry> one : entries(session)) {
-            if (one.getValue().getStatus() == Status.MANAGED
-                    && one.getValue().getPersister().isMutable()) {
-                of(session)
-                        .snapshots
-                        .put(one.getKey(), new EntitySnapshot(one.getKey(), one.getValue(), session, lock));
+            EntityEntry entry = one.getValue();
+            if (entry.getStatus() == Status.MANAGED && entry.getPersister().isMutable()) {
+                of(session).snapshots.put(one.getKey(), new EntitySnapshot(one.getKey(), entry, session, lock));
             }
         }
         disconnect(entities);
         return true;
     }
 
-    /** Returns the session's connection, because waiters would otherwise leave none for the holder. */
+    /** Releases the session's connection, because threads that wait for the lock could otherwise starve its holder. */
     static void disconnect(EntityManager entities) {
         if (entities.getDelegate() instanceof SessionImplementor session) {
             session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
@@ -79,7 +79,10 @@ final class DetachedEntities implements SessionEventListener {
         return List.of(session.getPersistenceContextInternal().reentrantSafeEntityEntries());
     }
 
-    /** Hibernate takes each converted value without {@code equals} for changed, so it is shown only the true changes. */
+    /**
+     * Returns whether the session has real changes. Hibernate considers every converted value without {@code equals}
+     * dirty, so the unchanged ones are hidden from it during the check.
+     */
     private static boolean isDirty(SessionImplementor session) {
         if (!session.isDirty()) {
             return false;
@@ -107,12 +110,12 @@ final class DetachedEntities implements SessionEventListener {
     }
 
     private static DetachedEntities of(SessionImplementor session) {
-        return OF_SESSIONS.computeIfAbsent(session, first -> {
+        return BY_SESSION.computeIfAbsent(session, first -> {
             if (FACTORIES.add(session.getFactory())) {
                 session.getFactory()
                         .getEventEngine()
                         .getListenerRegistry()
-                        .appendListeners(EventType.MERGE, new Merges());
+                        .appendListeners(EventType.MERGE, new MergeListener());
             }
             DetachedEntities created = new DetachedEntities(session);
             session.addEventListeners(created);
@@ -121,21 +124,23 @@ final class DetachedEntities implements SessionEventListener {
     }
 
     /**
-     * @throws OptimisticLockingFailureException if a change cannot be stored
+     * Copies the changes of the detached entities into the session, before it commits.
+     *
+     * @throws OptimisticLockingFailureException if a change cannot be saved
      */
-    static void storeChanges(EntityManager entities) {
-        DetachedEntities own = OF_SESSIONS.get(entities.getDelegate());
+    static void saveChanges(EntityManager entities) {
+        DetachedEntities own = BY_SESSION.get(entities.getDelegate());
         if (own != null) {
             List.copyOf(own.snapshots.values())
-                    .forEach(snapshot -> snapshot.storeChanges(own.session, own.snapshots::containsKey));
+                    .forEach(snapshot -> snapshot.saveChanges(own.session, own.snapshots::containsKey));
         }
     }
 
-    /** Spring clears a session after a rollback, so no later commit may store the changes of the failed call. */
+    /** Drops the snapshots after a rollback, as Spring clears the session, so no later commit saves their changes. */
     @Override
     public void transactionCompletion(boolean isCommitted) {
         if (isCommitted) {
-            snapshots.values().forEach(EntitySnapshot::followVersion);
+            snapshots.values().forEach(EntitySnapshot::syncVersion);
         } else {
             snapshots.clear();
         }
@@ -143,20 +148,20 @@ final class DetachedEntities implements SessionEventListener {
 
     @Override
     public void end() {
-        OF_SESSIONS.remove(session);
+        BY_SESSION.remove(session);
     }
 
-    /** Notes the entities whose changes the application has stored itself. */
-    private static final class Merges implements MergeEventListener {
+    /** Records which detached entities the application has merged itself. */
+    private static final class MergeListener implements MergeEventListener {
         @Override
         public void onMerge(MergeEvent event) {
-            DetachedEntities own = OF_SESSIONS.get(event.getSession());
+            DetachedEntities own = BY_SESSION.get(event.getSession());
             if (own == null || !Hibernate.isInitialized(event.getOriginal())) {
                 return;
             }
             EntitySnapshot merged = own.snapshots.get(Hibernate.unproxy(event.getOriginal()));
             if (merged != null) {
-                merged.noteMerge(event.getSession());
+                merged.markMerged(event.getSession());
             }
         }
 

@@ -23,7 +23,7 @@ import org.hibernate.type.Type;
 import org.jspecify.annotations.Nullable;
 import org.springframework.dao.OptimisticLockingFailureException;
 
-/** The state of one entity when a lock detached it, and the transfer of its later changes to the managed entity. */
+/** The state of an entity when it was detached. Detects later changes, and copies them to the managed instance. */
 final class EntitySnapshot {
     private final Object entity;
     private final Object id;
@@ -48,10 +48,10 @@ final class EntitySnapshot {
                 ? persister.getVersionMapping().getVersionAttribute().getStateArrayPosition()
                 : -1;
         this.state = new Object[persister.getPropertyTypes().length];
-        take(session);
+        capture(session);
     }
 
-    private void take(SessionImplementor session) {
+    private void capture(SessionImplementor session) {
         Object[] values = persister.getValues(entity);
         for (int i = 0; i < state.length; i++) {
             Type type = persister.getPropertyTypes()[i];
@@ -63,7 +63,7 @@ final class EntitySnapshot {
         return value == LazyPropertyInitializer.UNFETCHED_PROPERTY ? value : type.deepCopy(value, session.getFactory());
     }
 
-    /** An unloaded collection can still have received elements. */
+    /** Returns a collection's elements without loading it. An uninitialised one can still have queued additions. */
     private static List<Object> elements(@Nullable Object collection) {
         List<Object> elements = new ArrayList<>();
         if (collection instanceof PersistentCollection<?> lazy && !lazy.wasInitialized()) {
@@ -76,22 +76,22 @@ final class EntitySnapshot {
         return elements;
     }
 
-    void noteMerge(SessionImplementor session) {
+    void markMerged(SessionImplementor session) {
         wasMerged = true;
-        take(session);
+        capture(session);
     }
 
-    /** Compares as the database would, and loads nothing. */
+    /** Compares two values by their database representation, without triggering lazy loading. */
     static boolean isSame(Type type, @Nullable Object one, @Nullable Object other, SessionImplementor session) {
         Object unfetched = LazyPropertyInitializer.UNFETCHED_PROPERTY;
         if (one == other || one == null || other == null || one == unfetched || other == unfetched) {
             return one == other;
         }
         if (type instanceof ComponentType parts) {
-            Object[] ofOne = parts.getPropertyValues(one);
-            Object[] ofOther = parts.getPropertyValues(other);
-            return IntStream.range(0, ofOne.length)
-                    .allMatch(i -> isSame(parts.getSubtypes()[i], ofOne[i], ofOther[i], session));
+            Object[] left = parts.getPropertyValues(one);
+            Object[] right = parts.getPropertyValues(other);
+            return IntStream.range(0, left.length)
+                    .allMatch(i -> isSame(parts.getSubtypes()[i], left[i], right[i], session));
         }
         if (type.isCollectionType()) {
             return false;
@@ -103,17 +103,17 @@ final class EntitySnapshot {
     }
 
     /**
-     * Gives the managed entity the changes of the detached one.
+     * Copies the detached entity's changes to the managed instance.
      *
-     * @param wasManaged tells whether an object is another entity that the lock has detached
+     * @param wasManaged tests whether an object is another entity that was detached for the lock
      */
-    void storeChanges(SessionImplementor session, Predicate<Object> wasManaged) {
+    void saveChanges(SessionImplementor session, Predicate<Object> wasManaged) {
         Type[] types = persister.getPropertyTypes();
         Object[] now = persister.getValues(entity);
         List<Integer> changed = new ArrayList<>();
         for (int i = 0; i < types.length; i++) {
             if (types[i] instanceof CollectionType collection) {
-                requireStored(i, collection, elements(now[i]), session, wasManaged);
+                requireSaved(i, collection, elements(now[i]), session, wasManaged);
             } else if (i != version
                     && persister.getPropertyUpdateability()[i]
                     && !isSame(types[i], state[i], now[i], session)) {
@@ -125,37 +125,38 @@ final class EntitySnapshot {
         }
         Object managed = Hibernate.unproxy(session.find(persister.getMappedClass(), id));
         if (managed == null) {
-            throw refusal("its row is gone");
+            throw conflict("its row has been deleted");
         }
         Object[] row = persister.getValues(managed);
         if (version >= 0 && !wasMerged && !isSame(types[version], state[version], row[version], session)) {
-            throw refusal("its row has a newer version");
+            throw conflict("its row has a newer version");
         }
         for (int i : changed) {
             if (!isSame(types[i], state[i], row[i], session)
                     && !(wasMerged && isSame(types[i], now[i], row[i], session))) {
-                throw refusal("its property '" + persister.getPropertyNames()[i] + "' has another value by now");
+                throw conflict(
+                        "its property '" + persister.getPropertyNames()[i] + "' has another value in the database");
             }
             persister.setValue(managed, i, copy(types[i], now[i], session));
         }
-        // An enhanced entity reports only the changes that pass its setters.
+        // A bytecode-enhanced entity tracks only the changes made through its setters.
         if (managed instanceof SelfDirtinessTracker tracker) {
             changed.forEach(i -> tracker.$$_hibernate_trackChange(persister.getPropertyNames()[i]));
         }
         stored = managed;
-        take(session);
+        capture(session);
     }
 
-    /** Gives the entity the version of its managed copy, so that the caller can still save it. */
-    void followVersion() {
+    /** Copies the managed instance's version to the detached entity, so that the caller can still save it. */
+    void syncVersion() {
         if (stored != null && version >= 0) {
             state[version] = persister.getVersion(stored);
             persister.setValue(entity, version, state[version]);
         }
     }
 
-    /** A collection needs no transfer if it only mirrors the other side of an association, which is stored itself. */
-    private void requireStored(
+    /** Rejects a changed collection, unless it is the inverse side of an association whose owning side is saved. */
+    private void requireSaved(
             int index,
             CollectionType type,
             List<Object> now,
@@ -167,20 +168,20 @@ final class EntitySnapshot {
         }
         CollectionPersister mapping =
                 session.getFactory().getMappingMetamodel().getCollectionDescriptor(type.getRole());
-        boolean isMirror = mapping.isInverse()
+        boolean isInverseOnly = mapping.isInverse()
                 && (!mapping.hasOrphanDelete() || now.containsAll(before))
                 && now.stream()
                         .allMatch(element -> element instanceof HibernateProxy
                                 || wasManaged.test(element)
                                 || session.contains(element));
-        if (!isMirror) {
-            throw refusal("its collection '" + persister.getPropertyNames()[index] + "' was changed");
+        if (!isInverseOnly) {
+            throw conflict("its collection '" + persister.getPropertyNames()[index] + "' was changed");
         }
     }
 
-    private OptimisticLockingFailureException refusal(String reason) {
+    private OptimisticLockingFailureException conflict(String reason) {
         return new OptimisticLockingFailureException(
-                "a change of " + persister.getEntityName() + " cannot be stored: the"
+                "a change to " + persister.getEntityName() + " cannot be saved: the"
                         + " entity was loaded before lock '" + lock + "', and " + reason
                         + "; pass its id, and load it inside the"
                         + " locked method");

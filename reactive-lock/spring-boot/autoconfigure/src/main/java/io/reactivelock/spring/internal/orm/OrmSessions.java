@@ -14,9 +14,9 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The sessions of JPA and MyBatis that Spring keeps open beyond a transaction, as for a whole request. They would serve
- * rows that were read before the lock, under a valid token, so no guard would notice. The thread reads nothing while it
- * waits, so they are cleared before the wait.
+ * Clears the JPA and MyBatis sessions that Spring keeps open outside a transaction, as with open-in-view. They would
+ * return rows cached before the lock was acquired, and the guard would not notice, because the token is valid. Clearing
+ * them before the wait is enough, since a waiting thread reads nothing.
  */
 public final class OrmSessions {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
@@ -33,9 +33,9 @@ public final class OrmSessions {
     private OrmSessions() {}
 
     /**
-     * Clears the open sessions of this thread before it waits for a lock.
+     * Clears this thread's open sessions before it waits for a lock.
      *
-     * @throws IllegalStateException if an entity has changes that are not stored
+     * @throws IllegalStateException if an entity has unsaved changes
      */
     public static void forgetEarlierReads(String lock) {
         if (HAS_JPA) {
@@ -46,14 +46,17 @@ public final class OrmSessions {
         }
     }
 
-    /** Sends the statements that a session has collected, while the lock is still held. */
+    /** Flushes batched MyBatis statements while the lock is still held. */
     public static void flushBeforeRelease() {
         if (HAS_MYBATIS) {
             MyBatis.sessions().forEach(MyBatis::flush);
         }
     }
 
-    /** A pool without auto-commit leaves the lock's reads in an open transaction, which a later write would join. */
+    /**
+     * Releases the connections of open sessions. Without auto-commit, reads under the lock leave a transaction open,
+     * which a later write would join.
+     */
     public static void returnConnections() {
         if (HAS_HIBERNATE) {
             Jpa.managers(false).forEach(DetachedEntities::disconnect);
@@ -62,7 +65,7 @@ public final class OrmSessions {
 
     public static void beforeCommit() {
         if (HAS_HIBERNATE && DetachedEntities.exist()) {
-            Jpa.managers(true).forEach(DetachedEntities::storeChanges);
+            Jpa.managers(true).forEach(DetachedEntities::saveChanges);
         }
     }
 
@@ -72,7 +75,7 @@ public final class OrmSessions {
                 .map(type::cast);
     }
 
-    /** A class of its own, so that the JVM loads it only with JPA. */
+    /** Isolates the optional dependency on JPA. */
     private static final class Jpa {
         static Stream<EntityManager> managers(boolean isInTransaction) {
             return holders(EntityManagerHolder.class)
@@ -80,7 +83,9 @@ public final class OrmSessions {
                     .filter(entities -> isInTransaction(entities) == isInTransaction);
         }
 
-        /** Spring's proxy knows only the transactions that it has joined by itself, so the provider is asked. */
+        /**
+         * Checks with the JPA provider, because Spring's proxy knows only the transactions that it has joined itself.
+         */
         private static boolean isInTransaction(EntityManager entities) {
             return (entities.getDelegate() instanceof EntityManager own ? own : entities).isJoinedToTransaction();
         }
@@ -89,17 +94,17 @@ public final class OrmSessions {
             boolean isWatched = HAS_HIBERNATE && DetachedEntities.watch(entities, lock);
             if (!isWatched && HAS_WARNED.compareAndSet(false, true)) {
                 LOG.warn(
-                        "Lock '{}' detaches the entities of an open request. Only with Hibernate are their later changes"
-                                + " stored, so merge them yourself, or set spring.jpa.open-in-view=false",
+                        "Lock '{}' detaches the entities of the open EntityManager. Later changes to them are saved"
+                                + " only with Hibernate, so merge them yourself, or set spring.jpa.open-in-view=false",
                         lock);
             }
             entities.clear();
         }
     }
 
-    /** A class of its own, so that the JVM loads it only with MyBatis. */
+    /** Isolates the optional dependency on MyBatis. */
     private static final class MyBatis {
-        /** The session of an open transaction is suspended with it, or commits with it. */
+        /** Returns none inside a transaction, whose session is suspended or committed together with it. */
         static Stream<SqlSession> sessions() {
             return TransactionSynchronizationManager.isActualTransactionActive()
                     ? Stream.empty()

@@ -32,14 +32,14 @@ import org.springframework.util.ReflectionUtils;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** Answers questions about beans from their definitions. Only the search for pools creates lazy beans. */
+/** Inspects bean definitions without creating the beans. Only the methods that look for pools create lazy beans. */
 public final class BeanDefinitionInspector {
     private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
     private static final Set<String> INJECTING = Set.of("Autowired", "Inject", "Resource");
 
     private BeanDefinitionInspector() {}
 
-    /** Returns the wanted classes of the beans that do not exist yet, such as the lazy ones, by the beans' names. */
+    /** Returns the matching classes of the beans that do not exist yet, such as lazy ones, by bean name. */
     public static Map<String, Class<?>> uncreated(ConfigurableListableBeanFactory beans, Predicate<Class<?>> wanted) {
         Map<String, Class<?>> found = new LinkedHashMap<>();
         for (String name : beans.getBeanDefinitionNames()) {
@@ -53,8 +53,8 @@ public final class BeanDefinitionInspector {
     }
 
     /**
-     * Returns the singletons of a type, and creates the lazy ones. One that cannot be created is left out, because the
-     * application may never need it, and gets that error itself if it does.
+     * Returns the singletons of a type, creating the lazy ones. A bean that cannot be created is skipped: the
+     * application may never need it, and gets the error itself if it does.
      */
     static <T> Map<String, T> singletons(ListableBeanFactory beans, Class<T> type) {
         Map<String, T> found = new TreeMap<>();
@@ -73,7 +73,9 @@ public final class BeanDefinitionInspector {
         }
     }
 
-    /** A bean whose classes do not load can never be created, so it has no part in any answer. */
+    /**
+     * Applies a function to a bean's class. A bean whose classes cannot be loaded can never exist, so it is skipped.
+     */
     private static <T> Optional<T> read(
             ConfigurableListableBeanFactory beans, String name, Function<Class<?>, T> read) {
         try {
@@ -84,7 +86,7 @@ public final class BeanDefinitionInspector {
         }
     }
 
-    /** Tells whether Spring injects a type into a bean, also inside a provider or a collection. */
+    /** Returns whether Spring injects a type into a bean, also inside a provider or a collection. */
     public static boolean injects(ConfigurableListableBeanFactory beans, String name, Predicate<Class<?>> wanted) {
         return read(
                         beans,
@@ -116,7 +118,7 @@ public final class BeanDefinitionInspector {
                 .anyMatch(wanted);
     }
 
-    /** Tells whether a bean's class cannot be replaced by its interfaces, because other beans ask for that class. */
+    /** Returns whether other beans depend on a bean's concrete class, which rules out a JDK proxy. */
     static boolean needsClass(ConfigurableListableBeanFactory beans, String name, Class<?> actual) {
         Predicate<Class<?>> isOwnClass =
                 type -> !type.isInterface() && type != Object.class && type.isAssignableFrom(actual);
@@ -125,7 +127,10 @@ public final class BeanDefinitionInspector {
                 || isCalledByItsConfiguration(beans, name);
     }
 
-    /** A subclass of Spring answers such a call with the bean, which must then have the method's type. */
+    /**
+     * Returns whether a configuration class calls the bean's {@code @Bean} method. Spring's CGLIB subclass returns the
+     * bean from such a call, so the bean must keep the method's return type.
+     */
     private static boolean isCalledByItsConfiguration(ConfigurableListableBeanFactory beans, String name) {
         Method factory = factoryMethod(beans, name);
         String owner = beans.getMergedBeanDefinition(name).getFactoryBeanName();
@@ -136,7 +141,7 @@ public final class BeanDefinitionInspector {
         return calls(ClassUtils.getUserClass(subclass), factory) || calls(factory.getDeclaringClass(), factory);
     }
 
-    /** A class that cannot be read counts as a caller, so that its bean keeps its type. */
+    /** Searches bytecode for a call. An unreadable class counts as a caller, so that the bean keeps its type. */
     private static boolean calls(Class<?> caller, Method method) {
         String signature = org.springframework.asm.Type.getMethodDescriptor(method);
         AtomicBoolean isCalled = new AtomicBoolean();

@@ -3,8 +3,6 @@ package io.reactivelock.spring.internal.pools;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Wrapped;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -20,13 +18,12 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Post-processor that fences each physical {@link ConnectionFactory}, whether it is a bean or the target of one. Spring's
- * wrappers and routers stay above the fence, so that whoever commits passes it.
+ * Proxies each physical {@link ConnectionFactory}, whether it is a bean or a bean's target. The proxy goes inside
+ * Spring's wrappers and routers, so that it sees every commit.
  */
 @SuppressWarnings("serial") // like its superclass: a post-processor is never serialised
 public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<ConnectionFactory> {
-    private final transient Map<ConnectionFactory, R2dbcPoolFence> known =
-            Collections.synchronizedMap(new IdentityHashMap<>());
+    private final transient Map<ConnectionFactory, R2dbcPoolFence> fences = identityMap();
 
     public ConnectionFactoryPostProcessor(ConfigurableListableBeanFactory beans, FencedPools pools) {
         super(beans, pools, ConnectionFactory.class, "create");
@@ -38,47 +35,42 @@ public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<Conn
     }
 
     @Override
-    protected List<Class<?>> added() {
+    protected List<Class<?>> proxyInterfaces() {
         return List.of(PoolProxy.class, FactoryProxy.class);
     }
 
     @Override
     protected ConnectionFactory fence(ConnectionFactory given, String name, PoolFence.Role role) {
-        ConnectionFactory factory = behind(given);
-        ConnectionFactory delegating = onlyDelegates(factory.getClass()) ? factory : sharingInside(factory);
+        ConnectionFactory factory = unproxy(given);
+        ConnectionFactory delegating = onlyDelegates(factory.getClass()) ? factory : findTransactionAware(factory);
         if (delegating != null) {
-            new Targets<>(delegating, ConnectionFactory.class)
+            new TargetAccessor<>(delegating, ConnectionFactory.class)
                     .replace("targetConnectionFactory", target -> fence(target, name + "[target]", role));
             return factory;
         }
-        R2dbcPoolFence fence = known.computeIfAbsent(factory, first -> register(first, name));
-        fence.takeRole(role);
+        R2dbcPoolFence fence = fences.computeIfAbsent(
+                factory, first -> pools.add(new R2dbcPoolFence(name, first, pools, this::fenceTargets)));
+        fence.promoteTo(role);
         if (factory instanceof AbstractRoutingConnectionFactory) {
-            fence.routes(() -> fenceTargets(factory, fence));
+            fence.markAsWrapper();
             fenceTargets(factory, fence);
         }
         return proxy(factory, call -> getConnection(fence, call));
     }
 
-    /** Finds the wrapper that shares the connection of a transaction. A fence above it would not see the commit. */
-    private static @Nullable ConnectionFactory sharingInside(ConnectionFactory factory) {
+    /** Finds a transaction-aware proxy among the wrappers. A fence around that proxy would not see the commit. */
+    private static @Nullable ConnectionFactory findTransactionAware(ConnectionFactory factory) {
         if (factory instanceof TransactionAwareConnectionFactoryProxy) {
             return factory;
         }
         return factory instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof ConnectionFactory inner
-                ? sharingInside(inner)
+                ? findTransactionAware(inner)
                 : null;
     }
 
-    private R2dbcPoolFence register(ConnectionFactory factory, String name) {
-        R2dbcPoolFence fence = new R2dbcPoolFence(name, factory, pools);
-        pools.add(fence);
-        return fence;
-    }
-
-    private boolean fenceTargets(ConnectionFactory router, R2dbcPoolFence fence) {
+    private boolean fenceTargets(ConnectionFactory router, PoolFence fence) {
         PoolFence.Role role = fence.role().ofTargets();
-        Targets<ConnectionFactory> targets = new Targets<>(router, ConnectionFactory.class);
+        TargetAccessor<ConnectionFactory> targets = new TargetAccessor<>(router, ConnectionFactory.class);
         boolean hasChanged = targets.replaceAll(
                 "resolvedConnectionFactories", (key, target) -> fence(target, fence.name() + "[" + key + "]", role));
         return targets.replace(
@@ -95,21 +87,21 @@ public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<Conn
     }
 
     @Override
-    public void findOthers() {
-        noteOtherBeans();
+    public void findNonBeanPools() {
+        reportUnprocessedBeans();
         BeanDefinitionInspector.singletons(beans, DatabaseClient.class).forEach((name, client) -> {
-            if (pools.isOn() && !isReached(client.getConnectionFactory())) {
-                pools.addUnreached(name, PoolState.HIDDEN);
+            if (pools.isOn() && !isCovered(client.getConnectionFactory())) {
+                pools.addUnproxied(name, PoolState.HIDDEN);
             }
         });
     }
 
-    /** A mock of a client has no factory. */
-    private boolean isReached(@Nullable ConnectionFactory factory) {
+    /** Returns whether the factory is, or wraps, a bean or a fenced pool. It is null if the client is a mock. */
+    private boolean isCovered(@Nullable ConnectionFactory factory) {
         return factory == null
                 || isKnown(factory)
                 || (factory instanceof Wrapped<?> wrapper
                         && wrapper.unwrap() instanceof ConnectionFactory inner
-                        && isReached(inner));
+                        && isCovered(inner));
     }
 }

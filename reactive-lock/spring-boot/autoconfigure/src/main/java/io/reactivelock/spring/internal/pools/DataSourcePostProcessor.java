@@ -7,8 +7,6 @@ import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.sql.internal.pools.KnownPools;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.util.Collections;
-import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -30,8 +28,8 @@ import org.springframework.orm.jpa.EntityManagerFactoryInfo;
 import org.springframework.util.ClassUtils;
 
 /**
- * Post-processor that fences each physical {@link DataSource}, whether it is a bean or the target of one. Wrappers and
- * routers stay above the fence, so that whoever commits passes it.
+ * Proxies each physical {@link DataSource}, whether it is a bean or a bean's target. The proxy goes inside wrappers and
+ * routers, so that it sees every commit.
  */
 @SuppressWarnings("serial") // like its superclass: a post-processor is never serialised
 public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource> {
@@ -42,7 +40,11 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     private final transient LazyGuardObserver observers = new LazyGuardObserver();
     private final transient Supplier<FencingGuardOptions> options;
     private final transient SpringDataSources spring;
-    private final transient Map<DataSource, JdbcPoolFence> known = Collections.synchronizedMap(new IdentityHashMap<>());
+    private final transient Map<DataSource, JdbcPoolFence> fences = identityMap();
+
+    /** For each router: itself, its proxy and its wrappers. Targets added later inherit these {@link PoolKeys}. */
+    private final transient Map<DataSource, List<DataSource>> routerKeys = identityMap();
+
     private final boolean hasHibernate;
     private transient volatile @Nullable DataSource main;
     private volatile boolean hasTenants;
@@ -57,34 +59,34 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     }
 
     /**
-     * The primary bean, with the guard of its database.
+     * The primary {@code DataSource} bean and the guard for its database.
      *
-     * @param fence the fence on the guard's source, or null if it has none
+     * @param fence the fence on the guard's data source, or null if it has none
      */
     public record Main(
             DataSource bean,
             JdbcFencingGuard guard,
             @Nullable PoolFence fence) {}
 
-    /** Makes Spring create the primary bean. Returns empty if no bean is primary. */
+    /** Returns the primary bean, creating it if necessary, or empty if no bean is primary. */
     public Optional<Main> main() {
         return names().stream().filter(this::isMain).findAny().map(name -> {
             DataSource bean = beans.getBean(name, DataSource.class);
-            DataSource source = behind(spring.prompt(Objects.requireNonNullElse(main, bean)));
-            JdbcPoolFence fence = known.get(source);
+            DataSource source = unproxy(spring.skipDeferring(Objects.requireNonNullElse(main, bean)));
+            JdbcPoolFence fence = fences.get(source);
             return new Main(
                     bean, fence == null ? JdbcFencingGuard.create(source, options.get()) : fence.guard(), fence);
         });
     }
 
     /** Connects the guards of all pools to the application's observers. */
-    public void reportTo(ObjectProvider<FencingGuardObserver> ofApplication) {
-        observers.resolve(ofApplication);
+    public void reportTo(ObjectProvider<FencingGuardObserver> observerBeans) {
+        observers.resolve(observerBeans);
     }
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
-        // No method or lambda of this bean may have that type in its signature, because Spring would load it.
+        // Keep HibernateTenants out of this bean's method and lambda signatures, or Spring's reflection loads it.
         HibernateTenants tenants = hasHibernate && pools.isOn() && Jpa.isFactory(bean) && !hasBean(JTA)
                 ? HibernateTenants.of(bean, beans.getBeanClassLoader()).orElse(null)
                 : null;
@@ -92,7 +94,7 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
             hasTenants = true;
             tenants.install(
                     bean,
-                    register(tenants, name + "[tenants]"),
+                    pools.add(new JdbcRouterFence(name + "[tenants]", tenants, pools, options, spring, tenants)),
                     (tenant, pool) ->
                             isKnown(pool) ? pool : fence(pool, name + "[" + tenant + "]", PoolFence.Role.OTHER));
         }
@@ -100,7 +102,7 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     }
 
     @Override
-    protected void noteBean(DataSource bean, String name) {
+    protected void beforeFencing(DataSource bean, String name) {
         if (isMain(name)) {
             main = bean;
         }
@@ -114,77 +116,87 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     @Override
     protected DataSource fence(DataSource source, String name, PoolFence.Role role) {
         if (hasBean(JTA)) {
-            pools.addUnreached(name, PoolState.JTA);
+            pools.addUnproxied(name, PoolState.JTA);
             return source;
         }
         return fence(source, name, role, List.of());
     }
 
     /**
-     * @param above the wrappers around the source; a lease that names the guard of one means the source too
+     * Fences a data source and its targets, and returns the object to use instead.
+     *
+     * @param wrappers the enclosing data sources; a lease restricted to the guard of one of them also applies here
      */
-    private DataSource fence(DataSource given, String name, PoolFence.Role role, List<DataSource> above) {
-        DataSource source = behind(given);
+    private DataSource fence(DataSource given, String name, PoolFence.Role role, List<DataSource> wrappers) {
+        DataSource source = unproxy(given);
         boolean defers = spring.defers(source.getClass());
-        boolean isDynamic = DynamicRouter.is(source);
-        Optional<DataSource> inside =
-                defers || isDynamic || spring.hasTargets(source) || KnownPools.hasSingleAddress(source)
-                        ? Optional.empty()
-                        : spring.deferringInside(source).or(() -> deferringDependency(name));
+        boolean hasTargets = DynamicRouter.is(source) || spring.hasTargets(source);
+        Optional<DataSource> inside = defers || hasTargets || KnownPools.hasSingleAddress(source)
+                ? Optional.empty()
+                : spring.findDeferring(source).or(() -> deferringDependency(name));
         if (defers || inside.isPresent()) {
-            fenceTargets(inside.orElse(source), name, role, with(above, source));
+            fenceTargets(inside.orElse(source), name, role, with(wrappers, source));
             return source;
         }
-        JdbcPoolFence fence = known.computeIfAbsent(source, first -> register(first, name));
-        fence.takeRole(role);
-        DataSource proxy = proxy(source, new Lending(fence));
-        List<DataSource> keys = with(with(above, source), proxy);
+        JdbcPoolFence fence = fences.computeIfAbsent(source, first -> pools.add(createFence(first, name)));
+        fence.promoteTo(role);
+        DataSource proxy = proxy(source, new CheckoutInterceptor(fence));
+        List<DataSource> keys = with(with(wrappers, source), proxy);
         keys.forEach(key -> PoolKeys.add(source, key));
-        if (spring.hasTargets(source)) {
-            fence.wraps(() -> fenceTargets(source, fence.name(), fence.role(), keys));
-            fenceTargets(source, fence.name(), fence.role(), keys);
-        }
-        if (isDynamic) {
-            // Its targets are often unrelated databases, so the settings for the schema do not apply to them.
-            DynamicRouter router = DynamicRouter.of(source);
-            fence.routesAndShares(() -> router.followTargets(
-                    (key, target) -> fence(target, fence.name() + "[" + key + "]", PoolFence.Role.OTHER, keys),
-                    dropped -> forget(behind(dropped), fence.name())));
+        if (hasTargets && fence instanceof JdbcRouterFence routing) {
+            routerKeys.put(source, keys);
+            routing.markAsWrapper();
+            routing.router.fenceTargets(routing);
         }
         return proxy;
     }
 
-    @Override
-    protected List<Advisor> leadingAdvisors(DataSource source) {
-        return VendorConnections.advisors(Objects.requireNonNull(known.get(source)));
+    private JdbcPoolFence createFence(DataSource source, String name) {
+        return KnownPools.hasSingleAddress(source)
+                ? new JdbcPoolFence(name, source, pools, options)
+                : new JdbcRouterFence(name, source, pools, options, spring, routerFor(source, name));
     }
 
-    /** Forgets a former target of a router, unless it has a name of its own. Its proxy still checks each write. */
+    private JdbcRouterFence.Router routerFor(DataSource source, String name) {
+        Supplier<List<DataSource>> keys = () -> routerKeys.getOrDefault(source, List.of());
+        if (DynamicRouter.is(source)) {
+            // Its targets are often unrelated databases, so the schema properties do not apply to them.
+            return new DynamicRouter(
+                    source,
+                    (key, target) -> fence(target, name + "[" + key + "]", PoolFence.Role.OTHER, keys.get()),
+                    dropped -> forget(unproxy(dropped), name));
+        }
+        return fence -> spring.hasTargets(source) && fenceTargets(source, name, fence.role(), keys.get());
+    }
+
+    @Override
+    protected List<Advisor> leadingAdvisors(DataSource source) {
+        return VendorConnectionInterceptor.advisors(Objects.requireNonNull(fences.get(source)));
+    }
+
+    /**
+     * Unregisters a pool that a router has dropped, unless it was registered under a name of its own. Its proxy still
+     * checks each write.
+     */
     private void forget(DataSource pool, String router) {
-        JdbcPoolFence fence = known.get(pool);
+        JdbcPoolFence fence = fences.get(pool);
         if (fence != null && fence.name().startsWith(router + "[")) {
-            known.remove(pool);
+            fences.remove(pool);
+            routerKeys.remove(pool);
             pools.remove(fence);
             forgetProxy(pool);
         }
     }
 
-    private JdbcPoolFence register(DataSource source, String name) {
-        JdbcPoolFence fence = new JdbcPoolFence(name, source, pools, spring, options);
-        pools.add(fence);
-        return fence;
+    private boolean fenceTargets(DataSource outer, String name, PoolFence.Role role, List<DataSource> keys) {
+        return spring.fenceTargets(outer, name, role, (pool, ownName, ownRole) -> fence(pool, ownName, ownRole, keys));
     }
 
-    private boolean fenceTargets(DataSource wrapper, String name, PoolFence.Role role, List<DataSource> above) {
-        return spring.fenceTargets(
-                wrapper, name, role, (target, ownName, ownRole) -> fence(target, ownName, ownRole, above));
+    private static List<DataSource> with(List<DataSource> sources, DataSource last) {
+        return Stream.concat(sources.stream(), Stream.of(last)).toList();
     }
 
-    private static List<DataSource> with(List<DataSource> sources, DataSource further) {
-        return Stream.concat(sources.stream(), Stream.of(further)).toList();
-    }
-
-    /** Finds a deferring bean inside a wrapper that does not unwrap. */
+    /** Finds a lazy or transaction-aware proxy among a bean's dependencies, for wrappers that cannot unwrap. */
     private Optional<DataSource> deferringDependency(String name) {
         return Stream.of(beans.getDependenciesForBean(name))
                 .map(beans::getSingleton)
@@ -200,17 +212,17 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
     }
 
     @Override
-    public void findOthers() {
-        noteOtherBeans();
+    public void findNonBeanPools() {
+        reportUnprocessedBeans();
         if (!pools.isOn()) {
             return;
         }
-        spring.fenceUsers(
+        spring.fenceClientPools(
                 beans, (source, name) -> isKnown(source) ? source : fence(source, name, PoolFence.Role.OTHER));
         if (hasBean(JPA)) {
             Jpa.sources(beans).forEach((name, source) -> {
-                if (!isKnown(source) && !isKnown(spring.prompt(source))) {
-                    pools.addUnreached(name, PoolState.HIDDEN);
+                if (!isKnown(source) && !isKnown(spring.skipDeferring(source))) {
+                    pools.addUnproxied(name, PoolState.HIDDEN);
                 }
             });
         }
@@ -219,47 +231,46 @@ public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource>
         }
         if (hasHibernate && !hasTenants) { // Hibernate can also find its provider among the beans
             Stream.of(beans.getBeanNamesForType(HibernateTenants.providerType(), true, false))
-                    .forEach(name -> pools.addUnreached(name, PoolState.HIDDEN_TENANTS));
+                    .forEach(name -> pools.addUnproxied(name, PoolState.HIDDEN_TENANTS));
         }
     }
 
     @Override
     public void relatePools() {
-        List<JdbcPoolFence> asked = List.copyOf(known.values()).stream()
-                .filter(fence -> !fence.access().database().isEmpty())
+        List<JdbcPoolFence> probed = List.copyOf(fences.values()).stream()
+                .filter(fence -> !fence.probeResult().database().isEmpty())
                 .toList();
-        for (JdbcPoolFence fence : asked) {
-            asked.stream()
-                    .filter(other ->
-                            other.access().database().equals(fence.access().database()))
-                    .forEach(other -> {
-                        PoolKeys.add(fence.source(), other.source());
-                        PoolKeys.add(fence.source(), proxy(other.source(), new Lending(other)));
-                    });
+        for (JdbcPoolFence fence : probed) {
+            for (JdbcPoolFence other : probed) {
+                if (other.probeResult().database().equals(fence.probeResult().database())) {
+                    PoolKeys.add(fence.source, other.source);
+                    PoolKeys.add(fence.source, proxy(other.source, new CheckoutInterceptor(other)));
+                }
+            }
         }
     }
 
-    /** Serves {@code getConnection} of a proxy. */
-    private static final class Lending implements MethodInterceptor {
+    /** Redirects a proxy's {@code getConnection} calls to its fence. */
+    private static final class CheckoutInterceptor implements MethodInterceptor {
         private final JdbcPoolFence fence;
-        private volatile boolean hasLent;
+        private volatile boolean hasCheckedOut;
 
-        Lending(JdbcPoolFence fence) {
+        CheckoutInterceptor(JdbcPoolFence fence) {
             this.fence = fence;
         }
 
         @Override
         public Object invoke(MethodInvocation call) throws SQLException {
             Connection connection = fence.getConnection(call.getArguments());
-            if (!hasLent) { // a pool can start with its first connection
-                hasLent = true;
-                mirror(fence.source(), ((ProxyMethodInvocation) call).getProxy());
+            if (!hasCheckedOut) { // a pool may initialise its fields at the first checkout
+                hasCheckedOut = true;
+                copyFields(fence.source, ((ProxyMethodInvocation) call).getProxy());
             }
             return connection;
         }
     }
 
-    /** A class of its own, so that the JVM loads it only with JPA. */
+    /** Isolates the optional dependency on JPA. */
     private static final class Jpa {
         static boolean isFactory(Object bean) {
             return bean instanceof EntityManagerFactoryInfo;

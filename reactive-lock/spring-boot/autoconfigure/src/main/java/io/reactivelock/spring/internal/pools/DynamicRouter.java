@@ -9,32 +9,45 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * The router of the library dynamic-datasource. Inside {@code @DSTransactional}, it lends one connection again and
- * again, and commits below it. Its targets must therefore have their fences before they lend. Thread-safe.
+ * Support for the router of the dynamic-datasource library. Inside {@code @DSTransactional}, it returns the same
+ * connection repeatedly and commits on the target's connection. Its targets must therefore be fenced before the
+ * checkout. Thread-safe.
  */
-final class DynamicRouter {
+final class DynamicRouter implements JdbcRouterFence.Router {
     private static final String ROUTER = "com.baomidou.dynamic.datasource.DynamicRoutingDataSource";
     private static final String ITEM = "com.baomidou.dynamic.datasource.ds.ItemDataSource";
     private static final String SHARED = "com.baomidou.dynamic.datasource.tx.ConnectionProxy";
     private static final String TARGETS = "dataSourceMap";
     private static final String GROUPS = "groupDataSources";
 
-    private final Targets<DataSource> router;
+    private final TargetAccessor<DataSource> router;
     private final Map<?, ?> targets;
+    private final BiFunction<Object, DataSource, DataSource> fence;
+    private final Consumer<DataSource> forget;
     private volatile Set<Object> fenced = Set.of();
     private volatile int count;
     private Set<DataSource> pools = Set.of(); // guarded by this
 
-    private DynamicRouter(DataSource source) {
-        this.router = new Targets<>(source, DataSource.class);
+    /**
+     * @param fence takes a target's key and pool, and returns the pool's replacement
+     * @param forget receives each replacement that the router has dropped, as some applications do after every query
+     */
+    DynamicRouter(DataSource source, BiFunction<Object, DataSource, DataSource> fence, Consumer<DataSource> forget) {
+        this.fence = fence;
+        this.forget = forget;
+        this.router = new TargetAccessor<>(source, DataSource.class);
         this.targets = Objects.requireNonNull(router.map(TARGETS));
     }
 
-    /** A version with other fields counts as an unknown wrapper, whose shared connections are refused. */
+    /**
+     * Recognises the router. A version with other fields is treated as an unknown wrapper, whose shared connections are
+     * rejected.
+     */
     static boolean is(DataSource source) {
         return type(source, ROUTER)
                 .filter(type -> ReflectionUtils.findField(type, TARGETS) != null
@@ -42,49 +55,42 @@ final class DynamicRouter {
                 .isPresent();
     }
 
-    static DynamicRouter of(DataSource source) {
-        return new DynamicRouter(source);
-    }
-
     static boolean shares(Connection connection) {
         return connection.getClass().getName().equals(SHARED);
     }
 
     private static Optional<Class<?>> type(Object source, String name) {
-        for (Class<?> type = source.getClass(); type != null; type = type.getSuperclass()) {
-            if (type.getName().equals(name)) {
-                return Optional.of(type);
-            }
+        return Stream.<Class<?>>iterate(source.getClass(), Objects::nonNull, Class::getSuperclass)
+                .filter(type -> type.getName().equals(name))
+                .findFirst();
+    }
+
+    @Override
+    public void beforeCheckout(PoolFence routerFence) {
+        if (targets.size() != count || !fenced.containsAll(targets.values())) {
+            fenceTargets(routerFence);
         }
-        return Optional.empty();
     }
 
     /**
-     * Fences the targets that the router has gained.
-     *
-     * @param fence gets the key and the pool of a target, and returns the object to use in its place
-     * @param forget gets each such object that the router has dropped, as some applications do after each query
+     * Replaces the pool inside each {@code ItemDataSource} but keeps the item, because applications cast to that class
+     * and the router closes the pool through it.
      */
-    void followTargets(BiFunction<Object, DataSource, DataSource> fence, Consumer<DataSource> forget) {
-        if (targets.size() != count || !fenced.containsAll(targets.values())) {
-            fenceAll(fence, forget);
-        }
-    }
-
-    /** An item keeps its place, because applications cast it, and the router closes the pool that it knows. */
-    private synchronized void fenceAll(BiFunction<Object, DataSource, DataSource> fence, Consumer<DataSource> forget) {
+    @Override
+    public synchronized boolean fenceTargets(PoolFence routerFence) {
         Set<Object> done = Collections.newSetFromMap(new IdentityHashMap<>());
         Set<DataSource> present = Collections.newSetFromMap(new IdentityHashMap<>());
-        BiFunction<Object, DataSource, DataSource> noting = fence.andThen(pool -> {
+        BiFunction<Object, DataSource, DataSource> recording = fence.andThen(pool -> {
             present.add(pool);
             return pool;
         });
         BiFunction<Object, DataSource, DataSource> replacement = (key, target) -> {
             DataSource result = target;
             if (type(target, ITEM).isPresent()) {
-                new Targets<>(target, DataSource.class).replace("dataSource", pool -> noting.apply(key, pool));
+                new TargetAccessor<>(target, DataSource.class)
+                        .replace("dataSource", pool -> recording.apply(key, pool));
             } else {
-                result = noting.apply(key, target);
+                result = recording.apply(key, target);
             }
             done.add(result);
             return result;
@@ -92,10 +98,11 @@ final class DynamicRouter {
         count = targets.size();
         router.replaceAll(TARGETS, replacement);
         for (Object group : Objects.requireNonNull(router.map(GROUPS)).values()) {
-            new Targets<>(group, DataSource.class).replaceAll(TARGETS, replacement);
+            new TargetAccessor<>(group, DataSource.class).replaceAll(TARGETS, replacement);
         }
         pools.stream().filter(pool -> !present.contains(pool)).forEach(forget);
         pools = present;
         fenced = done;
+        return false; // a retry could return the same shared connection
     }
 }

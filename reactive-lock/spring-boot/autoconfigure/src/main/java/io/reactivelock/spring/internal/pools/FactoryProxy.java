@@ -3,9 +3,12 @@ package io.reactivelock.spring.internal.pools;
 import io.r2dbc.spi.Wrapped;
 import org.springframework.aop.RawTargetAccess;
 
-/** The proxy of a factory. A guard on it must find the driver's factory below, under which the leases are recorded. */
+/**
+ * Implemented by the proxy of a {@code ConnectionFactory}. It lets a guard unwrap the proxy to the driver's factory,
+ * under which fenced leases are registered.
+ */
 public interface FactoryProxy extends Wrapped<Object>, RawTargetAccess {
-    /** Declared again, because Spring's AOP would otherwise return the proxy in the place of its target. */
+    /** Redeclared here, because Spring AOP would otherwise return the proxy instead of its target. */
     @Override
     Object unwrap();
 }

@@ -20,15 +20,18 @@ import org.springframework.boot.context.properties.bind.Binder;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/** The application's pools on JDBC and R2DBC, with the settings and the steps that both drivers share. Thread-safe. */
+/**
+ * Registry of the application's JDBC and R2DBC pools. It also has what both have in common: the settings, the database
+ * setup and the wait for a replica. Thread-safe.
+ */
 public final class FencedPools implements PoolReport {
-    /** The released name of this bean and of the pools' logger, which applications may have in their settings. */
+    /** The name of this bean and of the pools' logger. It must not change, because applications may configure it. */
     public static final String NAME = "io.reactivelock.spring.internal.FencedPools";
 
     private static final Duration REPLICA_POLL = Duration.ofMillis(20);
 
     private final List<PoolFence> fences = new CopyOnWriteArrayList<>();
-    private final Map<String, PoolState> unreached = new ConcurrentSkipListMap<>();
+    private final Map<String, PoolState> unproxied = new ConcurrentSkipListMap<>();
     private final UnfencedMethodDetector methods = new UnfencedMethodDetector(this::hasFenced);
     private final AtomicBoolean hasSearched = new AtomicBoolean();
     private final boolean isOn;
@@ -48,65 +51,66 @@ public final class FencedPools implements PoolReport {
                 .orElse(List.of());
     }
 
-    /** Tells whether the connections are fenced at all. */
+    /** Returns the value of {@code reactive-lock.fencing.connections}. */
     public boolean isOn() {
         return isOn;
     }
 
-    /** Tells whether the locks are in memory, as in development, where a database need not have the guard. */
+    /** Returns whether the locks are in memory, as in development. The guard's schema is then optional. */
     public boolean isInMemory() {
         return isInMemory;
     }
 
-    /** Adds a pool. The targets of a router are named after it, and are excluded with it. */
-    void add(PoolFence fence) {
+    /** Registers a pool. A router's targets are named {@code router[key]}, and are excluded together with it. */
+    <F extends PoolFence> F add(F fence) {
         if (excluded.stream()
                 .anyMatch(name -> fence.name().equals(name) || fence.name().startsWith(name + "["))) {
-            fence.note(ProbeResult.of(PoolState.EXCLUDED));
+            fence.setProbeResult(ProbeResult.of(PoolState.EXCLUDED));
         }
         fences.add(fence);
+        return fence;
     }
 
     void remove(PoolFence fence) {
         fences.remove(fence);
     }
 
-    /** Lists a source of connections that has no fence. */
-    void addUnreached(String name, PoolState reason) {
-        unreached.put(name, excluded.contains(name) ? PoolState.EXCLUDED : reason);
+    /** Records why a pool has no proxy. */
+    void addUnproxied(String name, PoolState reason) {
+        unproxied.put(name, excluded.contains(name) ? PoolState.EXCLUDED : reason);
     }
 
-    /** Takes a bean from that list, because Spring has now created it. */
-    void noteCreated(String name) {
-        unreached.remove(name, PoolState.UNASKED);
+    /** Removes the placeholder of a lazy bean that Spring has now created. */
+    void beanCreated(String name) {
+        unproxied.remove(name, PoolState.UNASKED);
     }
 
-    /** Returns the reason for which a bean has no fence, or null. */
+    /** Returns why a bean has no proxy, or null if no reason is recorded. */
     @Nullable
-    PoolState unreached(String name) {
-        return unreached.get(name);
+    PoolState whyUnproxied(String name) {
+        return unproxied.get(name);
     }
 
     boolean excludes(String name) {
         return excluded.contains(name);
     }
 
-    /** Notes that the application needs the fence, and looks once for the pools that are no beans. */
+    /** Records that the application uses fencing. The first call also looks for pools that are not beans. */
     public void use(ListableBeanFactory beans) {
-        noteHolder();
+        markUsed();
         if (hasSearched.compareAndSet(false, true)) {
-            for (PoolPostProcessor<?> driver :
+            for (PoolPostProcessor<?> processor :
                     beans.getBeansOfType(PoolPostProcessor.class, false, false).values()) {
-                driver.findOthers();
+                processor.findNonBeanPools();
             }
         }
     }
 
-    void noteHolder() {
+    void markUsed() {
         isUsed = true;
     }
 
-    /** Tells whether the application takes fenced locks. If it does not, its pools get no SQL from this library. */
+    /** Returns whether the application uses fenced locks. Until it does, this library sends no SQL to its pools. */
     boolean isUsed() {
         return isUsed;
     }
@@ -120,32 +124,32 @@ public final class FencedPools implements PoolReport {
         return methods.lines();
     }
 
-    /** Tells whether some pool is known to have the guard's schema. */
+    /** Returns whether some pool is known to have the guard's schema. */
     public boolean hasFenced() {
-        return fences.stream().anyMatch(fence -> fence.access().state() == PoolState.FENCED);
+        return fences.stream().anyMatch(fence -> fence.state() == PoolState.FENCED);
     }
 
     /**
-     * Tells whether a thread's first statement advances the fence of a guard's pool. Tokens from memory start again with
-     * each process, so they need the guard's own advance, which acquires again after a rejection.
+     * Returns whether advancing the fence can be left to a thread's first statement. In-memory tokens restart with each
+     * process, so they need the guard's explicit advance, which reacquires the lock if its token is rejected.
      */
     public boolean advancesAtFirstStatement() {
-        return isOn && !isInMemory && !unreached.containsValue(PoolState.JTA);
+        return isOn && !isInMemory && !unproxied.containsValue(PoolState.JTA);
     }
 
     public List<PoolFence> all() {
         return List.copyOf(fences);
     }
 
-    /** Returns the names in the property that exclude nothing, and are probably misspelt. */
+    /** Returns the entries of {@code reactive-lock.fencing.exclude} that match no pool, and are probably misspelt. */
     public List<String> unknownExclusions() {
         return excluded.stream()
-                .filter(name -> !unreached.containsKey(name)
+                .filter(name -> !unproxied.containsKey(name)
                         && fences.stream().noneMatch(fence -> fence.name().equals(name)))
                 .toList();
     }
 
-    /** Sets the steps that prepare a database. They may run only after the application's own migrations. */
+    /** Enables {@link #setUp}. Call it only after the application's own migrations have run. */
     public void start(FencingGuardOptions configured, Function<PoolFence, Mono<Void>> steps) {
         options = configured;
         setUp = steps;
@@ -160,83 +164,86 @@ public final class FencedPools implements PoolReport {
     public Mono<Void> setUp(PoolFence fence) {
         return Mono.defer(() -> fence.isSetUp() || !hasStarted
                 ? Mono.empty()
-                : setUp.apply(fence).then(Mono.fromRunnable(fence::noteSetUp)));
+                : setUp.apply(fence).then(Mono.fromRunnable(fence::markSetUp)));
     }
 
     /**
-     * Waits until a replica shows a holder's tokens. It then has every write of the earlier holders, because they precede
-     * the advance. No statement is sent to another pool instead, because only a guess could name the right one. (E24)
+     * Waits until a lock holder's tokens have reached a replica. The replica then has all writes of earlier holders,
+     * because those committed before the fence advanced. The read is never redirected, because the right pool could
+     * only be guessed. (E24)
      *
-     * @param shownToken sends {@link ProbeResult#tokenQuery} for a lock on the connection that the holder will get,
-     *     because the next connection of the same pool can lead to another replica
+     * @param read runs {@link ProbeResult#tokenQuery} for a lock on the connection that the holder will get,
+     *     because the pool's next connection may lead to another replica
      */
-    Mono<Void> caughtUp(
+    Mono<Void> awaitReplica(
             PoolFence replica,
             ProbeResult found,
             Map<String, FencingToken> tokens,
-            Function<String, Mono<String>> shownToken) {
+            Function<String, Mono<String>> read) {
         return Flux.fromIterable(fences)
                 .filter(fence -> fence != replica && fence.getClass() == replica.getClass())
-                .concatMap(fence -> (isNameless(fence) ? askName(fence) : Mono.<Void>empty()).thenReturn(fence))
+                .concatMap(fence -> probeDatabaseName(fence).thenReturn(fence))
                 .filter(fence -> isPrimary(fence, found))
                 .collectList()
                 .flatMap(primaries -> primaries.isEmpty()
                         ? Mono.fromRunnable(() -> replica.warnOfUnfenced(found.with(PoolState.LONE_REPLICA)))
                         : Flux.fromIterable(tokens.entrySet())
-                                .concatMap(one -> shown(
-                                        replica,
-                                        primaries,
-                                        one.getKey(),
-                                        one.getValue(),
-                                        shownToken.apply(one.getKey())))
+                                .concatMap(held -> awaitToken(replica, primaries, held.getKey(), held.getValue(), read))
                                 .then());
     }
 
-    private Mono<Void> askName(PoolFence primary) {
-        String what = "question to the pool '" + primary.name() + "'";
-        return primary.probe()
-                .timeout(options.replyTimeout(), Mono.error(() -> FenceErrors.noConnection(what, options)));
+    /** The primary pool can be fenced without a probe, and then does not know the name of its database yet. */
+    private Mono<Void> probeDatabaseName(PoolFence fence) {
+        if (fence.state() != PoolState.FENCED || !fence.probeResult().database().isEmpty()) {
+            return Mono.empty();
+        }
+        String what = "schema probe on the pool '" + fence.name() + "'";
+        return fence.probe().timeout(options.replyTimeout(), Mono.error(() -> FenceErrors.noConnection(what, options)));
     }
 
-    private static boolean isNameless(PoolFence fence) {
-        return fence.access().state() == PoolState.FENCED
-                && fence.access().database().isEmpty();
+    private static boolean isPrimary(PoolFence fence, ProbeResult replica) {
+        return fence.state() == PoolState.FENCED
+                && fence.probeResult().database().equals(replica.database());
     }
 
-    private static boolean isPrimary(PoolFence fence, ProbeResult ofReplica) {
-        return fence.access().state() == PoolState.FENCED
-                && fence.access().database().equals(ofReplica.database());
-    }
-
-    /** An advance in a database that only shares the name is harmless. */
-    private Mono<Long> shown(
-            PoolFence replica, List<PoolFence> primaries, String lock, FencingToken token, Mono<String> ask) {
+    /**
+     * Unless the replica already has the token, advances the fence on the primaries and polls the replica. Primaries
+     * are matched by database name; an advance in an unrelated database of the same name is harmless.
+     */
+    private Mono<Long> awaitToken(
+            PoolFence replica,
+            List<PoolFence> primaries,
+            String lock,
+            FencingToken token,
+            Function<String, Mono<String>> read) {
         Duration limit = options.lockTimeout();
-        Mono<Long> shown = ask.map(Long::parseLong).filter(seen -> seen >= token.value());
+        Mono<Long> replicated = read.apply(lock).map(Long::parseLong).filter(seen -> seen >= token.value());
         Mono<Long> lagging = Mono.error(() -> new FencingGuardException(
                 FencingGuardException.Kind.TRANSIENT,
                 "read under lock '" + FencingGuardException.excerpt(lock) + "': the replica behind the pool '"
                         + replica.name() + "' has not caught up within " + Texts.duration(limit)
                         + "; send locked reads to the primary, or accept outdated ones with reactive-lock.fencing.exclude",
                 null));
-        return shown.timeout(options.replyTimeout(), lagging)
+        return replicated
+                .timeout(options.replyTimeout(), lagging)
                 .switchIfEmpty(Flux.fromIterable(primaries)
                         .concatMap(primary -> primary.guard().advance(lock, token))
-                        .then(shown.repeatWhenEmpty(tries -> tries.concatMap(next -> Mono.delay(REPLICA_POLL)))
+                        .then(replicated
+                                .repeatWhenEmpty(tries -> tries.concatMap(next -> Mono.delay(REPLICA_POLL)))
                                 .timeout(limit, lagging)));
     }
 
     @Override
     public List<Line> lines() {
-        Stream<Line> reached = fences.stream()
+        Stream<Line> proxied = fences.stream()
                 .filter(fence -> !fence.isWrapper())
                 .map(fence -> {
-                    ProbeResult found = fence.access();
+                    ProbeResult found = fence.probeResult();
                     boolean isAlone =
                             found.state().isReplica() && fences.stream().noneMatch(other -> isPrimary(other, found));
                     return line(fence.name(), isAlone ? PoolState.LONE_REPLICA : found.state());
                 });
-        return Stream.concat(reached, unreached.entrySet().stream().map(one -> line(one.getKey(), one.getValue())))
+        return Stream.concat(proxied, unproxied.entrySet().stream().map(one -> line(one.getKey(), one.getValue())))
                 .toList();
     }
 

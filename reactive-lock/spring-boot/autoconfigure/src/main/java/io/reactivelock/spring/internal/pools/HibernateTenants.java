@@ -1,7 +1,6 @@
 package io.reactivelock.spring.internal.pools;
 
 import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.lang.reflect.Proxy;
@@ -9,7 +8,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
@@ -30,28 +28,28 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Hibernate's provider of the tenants' connections. If it only selects a pool, that pool is fenced. Any other provider
- * is a router whose targets nobody can list, and still prepares and releases each connection. Loaded only with
- * Hibernate and spring-orm. Thread-safe.
+ * Fences the connections of Hibernate's {@link MultiTenantConnectionProvider}. If the provider only selects a pool,
+ * that pool is fenced. Otherwise this class adapts it to a routing {@code DataSource} with unknown targets, and the
+ * provider still prepares and releases each connection. Loaded only with Hibernate and spring-orm. Thread-safe.
  */
-final class HibernateTenants extends AbstractDataSource {
+final class HibernateTenants extends AbstractDataSource implements JdbcRouterFence.Router {
     private static final String SETTING = "hibernate.multi_tenant_connection_provider";
 
-    /** The tenant of the running loan. */
+    /** The tenant for which this thread is checking out a connection. */
     private static final ThreadLocal<@Nullable Object> TENANT = new ThreadLocal<>();
 
     private final MultiTenantConnectionProvider<Object> provider;
     private final @Nullable Method selection;
     private final Map<Object, Target> targets = new ConcurrentHashMap<>();
 
-    /** The first pool of a tenant, and the object to use in its place. */
+    /** The first pool that was selected for a tenant, and its fenced replacement. */
     private record Target(Object pool, DataSource fenced) {}
 
     private HibernateTenants(MultiTenantConnectionProvider<Object> provider) {
         this.provider = provider;
         Class<?> selecting = AbstractDataSourceBasedMultiTenantConnectionProviderImpl.class;
-        Method lending = ClassUtils.getMethod(provider.getClass(), "getConnection", Object.class);
-        this.selection = lending.getDeclaringClass() == selecting
+        Method checkout = ClassUtils.getMethod(provider.getClass(), "getConnection", Object.class);
+        this.selection = checkout.getDeclaringClass() == selecting
                 ? ReflectionUtils.findMethod(selecting, "selectDataSource", Object.class)
                 : null;
         if (selection != null) {
@@ -59,7 +57,7 @@ final class HibernateTenants extends AbstractDataSource {
         }
     }
 
-    /** Returns the provider of a factory that is about to start, and empty for any other bean. */
+    /** Adapts the provider of an uninitialised entity manager factory. Returns empty if the bean has none. */
     @SuppressWarnings("unchecked") // Hibernate passes the tenants of the application's own resolver
     static Optional<HibernateTenants> of(Object bean, @Nullable ClassLoader loader) {
         return bean instanceof AbstractEntityManagerFactoryBean factory
@@ -70,38 +68,37 @@ final class HibernateTenants extends AbstractDataSource {
     }
 
     /**
-     * Gives the factory a provider that lends through fences.
+     * Replaces the factory's provider with a proxy that returns fenced connections.
      *
-     * @param own the fence on this source
-     * @param fencePool gets a tenant and its pool, and returns the object to use in the place of that pool
+     * @param fence the fence on this adapter
+     * @param fencePool takes a tenant and its pool, and returns the pool's replacement
      */
-    void install(Object factory, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool) {
-        own.lendsAlone(() -> String.valueOf(TENANT.get()));
-        MethodInterceptor lending = call -> {
-            Object wanted = call.getArguments()[0];
-            return wanted == null ? call.proceed() : getConnection(wanted, own, fencePool);
+    void install(Object factory, JdbcPoolFence fence, BiFunction<Object, DataSource, DataSource> fencePool) {
+        MethodInterceptor checkout = call -> {
+            Object tenant = call.getArguments()[0];
+            return tenant == null ? call.proceed() : getConnection(tenant, fence, fencePool);
         };
         ProxyFactory proxy = new ProxyFactory(provider);
-        proxy.addAdvisor(new StaticMethodMatcherPointcutAdvisor(lending) {
+        proxy.addAdvisor(new StaticMethodMatcherPointcutAdvisor(checkout) {
             @Override
             public boolean matches(Method method, Class<?> target) {
-                return lendsForTenant(AopUtils.getMostSpecificMethod(method, target), target);
+                return isTenantCheckout(AopUtils.getMostSpecificMethod(method, target), target);
             }
         });
         ((AbstractEntityManagerFactoryBean) factory).getJpaPropertyMap().put(SETTING, create(proxy));
     }
 
-    /** Hibernate's default for a read-only session calls the provider's own method, past the proxy. */
-    private static boolean lendsForTenant(Method method, Class<?> target) {
-        Method lending = ClassUtils.getMethod(MultiTenantConnectionProvider.class, "getConnection", Object.class);
-        return method.equals(AopUtils.getMostSpecificMethod(lending, target))
+    /** Also matches the default {@code getReadOnlyConnection}, whose self-invocation would bypass the proxy. */
+    private static boolean isTenantCheckout(Method method, Class<?> target) {
+        Method checkout = ClassUtils.getMethod(MultiTenantConnectionProvider.class, "getConnection", Object.class);
+        return method.equals(AopUtils.getMostSpecificMethod(checkout, target))
                 || (method.getName().equals("getReadOnlyConnection")
                         && method.getDeclaringClass() == MultiTenantConnectionProvider.class);
     }
 
     /**
-     * Applications take their provider from Hibernate's registry and cast it, so the proxy keeps its class if it can. A
-     * final method would run on the proxy itself, without the provider's fields.
+     * Creates a class-based proxy if possible, because applications look their provider up in Hibernate's registry and
+     * cast it. A final method rules that out: it would run on the proxy, whose fields are empty.
      */
     private Object create(ProxyFactory proxy) {
         Class<?> type = provider.getClass();
@@ -118,23 +115,23 @@ final class HibernateTenants extends AbstractDataSource {
     }
 
     private Connection getConnection(
-            Object wanted, JdbcPoolFence own, BiFunction<Object, DataSource, DataSource> fencePool)
+            Object tenant, JdbcPoolFence fence, BiFunction<Object, DataSource, DataSource> fencePool)
             throws SQLException {
-        if (selection != null && ReflectionUtils.invokeMethod(selection, provider, wanted) instanceof DataSource pool) {
-            Target first = targets.computeIfAbsent(wanted, key -> new Target(pool, fencePool.apply(key, pool)));
-            if (first.pool() == pool) { // a provider may create a source for each call, and each fence would stay
+        if (selection != null && ReflectionUtils.invokeMethod(selection, provider, tenant) instanceof DataSource pool) {
+            Target first = targets.computeIfAbsent(tenant, key -> new Target(pool, fencePool.apply(key, pool)));
+            if (first.pool() == pool) { // a provider that creates a data source per call would leak fences
                 return first.fenced().getConnection();
             }
         }
-        TENANT.set(wanted);
+        TENANT.set(tenant);
         try {
-            return own.getConnection(new Object[0]);
+            return fence.getConnection(new Object[0]);
         } finally {
             TENANT.remove();
         }
     }
 
-    /** The setting can also be a class or its name. Hibernate itself reports a name that does not exist. */
+    /** Resolves a setting that is an instance, a class or a class name. Hibernate itself reports an unknown name. */
     private static @Nullable Object instance(@Nullable Object setting, @Nullable ClassLoader loader) {
         Object type = setting instanceof String name && ClassUtils.isPresent(name, loader)
                 ? ClassUtils.resolveClassName(name, loader)
@@ -144,20 +141,33 @@ final class HibernateTenants extends AbstractDataSource {
                 : type;
     }
 
+    @Override
+    public boolean fenceTargets(PoolFence routerFence) {
+        return false; // a provider does not list its pools
+    }
+
+    @Override
+    public String tenant() {
+        return String.valueOf(TENANT.get());
+    }
+
     static Class<?> providerType() {
         return MultiTenantConnectionProvider.class;
     }
 
-    /** Hibernate releases a tenant's connection through the provider. The guard only closes its own. */
+    /**
+     * Returns a connection for the current tenant, which Hibernate releases through the provider. Without a tenant the
+     * caller is the guard, which only calls {@code close()}, so that call must release the connection.
+     */
     @Override
     public Connection getConnection() throws SQLException {
-        Object wanted = TENANT.get();
-        return wanted != null ? provider.getConnection(wanted) : releasedByClose(provider.getAnyConnection());
+        Object tenant = TENANT.get();
+        return tenant != null ? provider.getConnection(tenant) : releasedByClose(provider.getAnyConnection());
     }
 
     @Override
     public Connection getConnection(String user, String password) throws SQLException {
-        throw new SQLFeatureNotSupportedException("the provider of the tenants chooses the login");
+        throw new SQLFeatureNotSupportedException("the tenant connection provider chooses the credentials");
     }
 
     private Connection releasedByClose(Connection any) {
@@ -166,18 +176,9 @@ final class HibernateTenants extends AbstractDataSource {
                 provider.releaseAnyConnection(any);
                 return null;
             }
-            return invoke(any, method, arguments);
+            return AopUtils.invokeJoinpointUsingReflection(any, method, arguments);
         };
         return (Connection)
                 Proxy.newProxyInstance(getClass().getClassLoader(), new Class<?>[] {Connection.class}, calls);
-    }
-
-    private static @Nullable Object invoke(Connection target, Method method, Object @Nullable [] arguments)
-            throws Throwable {
-        try {
-            return method.invoke(target, arguments);
-        } catch (InvocationTargetException e) {
-            throw Objects.requireNonNullElse(e.getCause(), e);
-        }
     }
 }

@@ -18,8 +18,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
@@ -28,260 +26,138 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The fence on one {@link DataSource}. A source of one database fences its own connections. Any other may be a wrapper
- * or a router: it fences only the connections that no fence below has seen, and asks each of their databases by itself.
+ * Fences the connections of a JDBC pool with a single URL, such as HikariCP, with the leases of the calling thread.
+ * {@link JdbcRouterFence} handles every other {@link DataSource}.
  */
-final class JdbcPoolFence extends PoolFence {
-    private final DataSource source;
-    private final FencedPools pools;
+sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
+    final DataSource source;
+    final FencedPools pools;
     private final Supplier<JdbcFencingGuard> guard;
-    private final SpringDataSources spring;
 
-    private final SharedConnectionDetector sharing = new SharedConnectionDetector();
-
-    /** The answer of each address behind a source that may route. */
-    private final Map<String, ProbeResult> byAddress = new ConcurrentHashMap<>();
-
-    /** Fences the targets that a router has gained, and tells whether there were any. */
-    private volatile BooleanSupplier fenceNewTargets = () -> false;
-
-    private volatile Runnable beforeLoan = () -> {};
-    private volatile boolean hasSharingRouter;
-    private volatile Supplier<String> tenant = () -> "";
-
-    JdbcPoolFence(
-            String name,
-            DataSource source,
-            FencedPools pools,
-            SpringDataSources spring,
-            Supplier<FencingGuardOptions> options) {
+    JdbcPoolFence(String name, DataSource source, FencedPools pools, Supplier<FencingGuardOptions> options) {
         super(name, KnownPools.hasSingleAddress(source));
         this.source = source;
         this.pools = pools;
-        this.spring = spring;
         this.guard = SingletonSupplier.of(() -> JdbcFencingGuard.create(source, options.get()));
     }
 
-    DataSource source() {
-        return source;
-    }
-
-    void wraps(BooleanSupplier fenceTargets) {
-        noteWrapper();
-        fenceNewTargets = fenceTargets;
-    }
-
-    /** Notes a router that keeps the connections of its targets, which therefore need their fences before each loan. */
-    void routesAndShares(Runnable fenceTargets) {
-        noteWrapper();
-        hasSharingRouter = true;
-        beforeLoan = fenceTargets;
-        fenceTargets.run();
-    }
-
     /**
-     * Notes a source whose contract gives each connection to one borrower.
+     * Handles a {@code getConnection} call on the pool's proxy, and reports it to the fence of any enclosing router.
      *
-     * @param ofLoan names the tenant of the running loan, whose schema can differ from others at the same address
+     * @param credentials the arguments of that call: none, or a user name and password
      */
-    void lendsAlone(Supplier<String> ofLoan) {
-        sharing.ruleOut();
-        tenant = ofLoan;
+    final Connection getConnection(@Nullable Object[] credentials) throws SQLException {
+        WrappedBorrow.linkPool(source);
+        return WrappedBorrow.handOut(state() == PoolState.EXCLUDED ? borrow(credentials) : checkOut(credentials));
     }
 
-    @Override
-    public JdbcFencingGuard guard() {
-        return guard.get();
-    }
-
-    /** Lends a connection in the place of the source's own method, which has no arguments or a login. */
-    Connection getConnection(@Nullable Object[] login) throws SQLException {
-        WrappedBorrow.serve(source);
-        return WrappedBorrow.lent(getConnection(login, true));
-    }
-
-    /**
-     * @param mayRepeat false for the second try, because a router can renew its targets for each loan
-     */
-    private Connection getConnection(@Nullable Object[] login, boolean mayRepeat) throws SQLException {
-        PoolState state = access().state();
-        if (state == PoolState.FENCED && login.length == 0 && isProbeResultFinal()) {
-            noteUse();
+    /** Borrows a connection, and fences it if its database has the guard's schema. */
+    Connection checkOut(@Nullable Object[] credentials) throws SQLException {
+        if (state() == PoolState.FENCED && credentials.length == 0 && isProbeResultFinal()) {
+            recordUse(); // the usual case: the primary pool, which needs no probe
             return guard().dataSource().getConnection();
         }
-        if (state == PoolState.EXCLUDED) {
-            return borrow(login);
-        }
         List<BoundLease> leases = ThreadLeases.fencedBy(source);
-        if (!leases.isEmpty()) {
-            pools.noteHolder();
-        }
-        if (isOneDatabase()) {
-            if (leases.isEmpty()) {
-                return fenceIfSupported(borrow(login), leases);
-            }
+        boolean holdsLock = !leases.isEmpty();
+        if (holdsLock) {
+            pools.markUsed();
             await(pools.setUp(this));
-            return fenceIfSupported(borrowForHolder(login), leases);
         }
-        beforeLoan.run();
-        Connection connection;
-        try (WrappedBorrow borrow = WrappedBorrow.begin(source)) {
-            connection = leases.isEmpty() ? borrow(login) : borrowFromRouter(login);
-            if (borrow.isServed() || (isWrapper() && isFromBelow(connection))) {
-                noteWrapper();
-                return connection;
-            }
-        }
-        if (mayRepeat && fenceNewTargets.getAsBoolean()) {
-            connection.close();
-            return getConnection(login, false);
-        }
-        if (leases.isEmpty()) {
-            return fenceIfSupported(connection, leases);
-        }
-        SharedConnectionDetector.Loan loan = sharing.examine(connection, () -> borrowFromRouter(login));
-        return fenceIfSupported(loan.connection(), leases, loan.isShared());
+        Connection connection = holdsLock ? borrowWithTimeout(credentials) : borrow(credentials);
+        return fenceIfSupported(connection, leases, () -> probeIfNeeded(connection, holdsLock));
     }
 
-    /** Tells whether a wrapper has deferred a loan, or lends a connection again that a fence below has seen. */
-    private boolean isFromBelow(Connection connection) {
-        return spring.isDeferred(connection)
-                || (hasSharingRouter && DynamicRouter.shares(connection))
-                || WrappedBorrow.isFenced(connection);
+    /** Applies the {@code silenceLimit}, because some pools wait forever, and the lock would stay held. (G13) */
+    final Connection borrowWithTimeout(@Nullable Object[] credentials) throws SQLException {
+        return guard().dataSource().unwrap(BorrowLimit.class).limit(() -> borrow(credentials));
     }
 
-    private void noteUse() {
-        pools.methods()
-                .noteUse(() -> ThreadLeases.fencedBy(source).stream()
-                        .map(bound -> bound.lease().token())
-                        .toList());
+    final Connection borrow(@Nullable Object[] credentials) throws SQLException {
+        return credentials.length == 0
+                ? source.getConnection()
+                : source.getConnection((String) credentials[0], (String) credentials[1]);
     }
 
-    private Connection borrowFromRouter(@Nullable Object[] login) throws SQLException {
-        return spring.asWriter(() -> borrowForHolder(login));
-    }
-
-    /** Some pools wait without a limit, and the lock would stay taken meanwhile. (G13) */
-    private Connection borrowForHolder(@Nullable Object[] login) throws SQLException {
-        return guard().dataSource().unwrap(BorrowLimit.class).limit(() -> borrow(login));
-    }
-
-    private Connection borrow(@Nullable Object[] login) throws SQLException {
-        return login.length == 0 ? source.getConnection() : source.getConnection((String) login[0], (String) login[1]);
-    }
-
-    private Connection fenceIfSupported(Connection connection, List<BoundLease> leases) throws SQLException {
-        return fenceIfSupported(connection, leases, false);
-    }
-
-    /**
-     * @param isShared whether the source lends this connection to several borrowers, and ends its transaction itself
-     */
-    private Connection fenceIfSupported(Connection connection, List<BoundLease> leases, boolean isShared)
+    /** Runs the probe, and returns a fenced or plain connection accordingly. A failure closes the connection. */
+    final Connection fenceIfSupported(
+            Connection connection, List<BoundLease> leases, ThreadLeases.Call<ProbeResult, SQLException> probe)
             throws SQLException {
-        ProbeResult found;
+        ProbeResult result;
         try {
-            found = accessOf(connection, !leases.isEmpty(), isShared);
+            result = probe.run();
         } catch (SQLException | RuntimeException e) {
             try (connection) {
                 throw e;
             }
         }
-        if (leases.isEmpty() && found.state() != PoolState.FENCED) {
-            return connection; // the borrower is no holder
+        if (leases.isEmpty() && result.state() != PoolState.FENCED) {
+            return connection; // only lock holders cause a warning, or wait for a replica
         }
-        Loan loan = loanFor(found);
-        if (loan != Loan.UNFENCED) {
-            noteUse();
+        ConnectionMode mode = modeFor(result);
+        if (mode == ConnectionMode.UNFENCED) {
+            return connection;
         }
-        return switch (loan) {
-            case FENCED -> guard().fenced(connection);
-            case AFTER_CATCHING_UP -> afterCatchingUp(connection, found, leases);
-            case UNFENCED -> connection;
-        };
+        recordUse();
+        return mode == ConnectionMode.FENCED ? guard().fenced(connection) : awaitReplica(connection, result, leases);
     }
 
-    private Connection afterCatchingUp(Connection connection, ProbeResult found, List<BoundLease> leases)
+    private void recordUse() {
+        pools.methods()
+                .recordUse(() -> ThreadLeases.fencedBy(source).stream()
+                        .map(bound -> bound.lease().token())
+                        .toList());
+    }
+
+    private Connection awaitReplica(Connection connection, ProbeResult result, List<BoundLease> leases)
             throws SQLException {
         Map<String, FencingToken> tokens = new TreeMap<>();
         leases.forEach(bound -> tokens.put(bound.lease().name(), bound.lease().token()));
         ReplicaConnection replica = new ReplicaConnection(connection, schemaProbe());
         try {
-            await(pools.caughtUp(this, found, tokens, replica::shownToken));
+            await(pools.awaitReplica(this, result, tokens, replica::readToken));
         } catch (SQLException | RuntimeException e) {
-            replica.giveUp();
+            replica.closeInBackground();
             throw e;
         }
         return connection;
     }
 
-    private ProbeResult accessOf(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
-        if (!isOneDatabase()) {
-            return ofAddress(connection, isHolder, isShared);
+    /** Returns a cached result if possible. A caller without a lock probes only a pool that has never been probed. */
+    private ProbeResult probeIfNeeded(Connection connection, boolean holdsLock) throws SQLException {
+        if (requiresSchema() && state().mayChange()) {
+            setProbeResult(
+                    ProbeResult.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT));
         }
-        if (isStrict() && access().state().mayChange()) {
-            note(ProbeResult.of(JdbcFencingGuard.supports(connection) ? PoolState.FENCED : PoolState.OTHER_PRODUCT));
+        if (isProbeResultFinal() || (!holdsLock && !(pools.isUsed() && state() == PoolState.UNASKED))) {
+            return probeResult();
         }
-        if (isProbeResultFinal() || (!isHolder && !(pools.isUsed() && access().state() == PoolState.UNASKED))) {
-            return access();
-        }
-        // Only a fenced pool surely has a driver that can unwrap, and only its sessions are remembered for long.
-        Connection session =
-                access().state() == PoolState.FENCED ? JdbcConnections.unwrapPhysical(connection) : connection;
-        ProbeResult known = recall(session);
-        return known != null ? known : learn(session, query(connection, isHolder, false));
+        // Only a fenced pool is known to support unwrapping, and only its connections stay in the cache.
+        Connection session = state() == PoolState.FENCED ? JdbcConnections.unwrapPhysical(connection) : connection;
+        ProbeResult cached = cachedResult(session);
+        return cached != null ? cached : cacheResult(session, runProbe(connection, holdsLock, false));
+    }
+
+    /** On the primary pool, a lock holder fails if the guard's schema is missing, instead of running unfenced. */
+    private boolean requiresSchema() {
+        return role() == Role.MAIN && !pools.isInMemory();
     }
 
     /**
-     * JDBC shows the address of a routed connection, so one answer serves all sessions of that database. A borrower
-     * without a lock asks only in auto-commit, because any other connection may be in the transaction of a wrapper.
+     * Checks whether the database has the guard's schema. If the query is rejected, for example by an SQL firewall, a
+     * caller that holds a lock gets an exception. Other callers get a plain connection.
+     *
+     * @param isShared whether the connection is in a wrapper's transaction
      */
-    private ProbeResult ofAddress(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
-        if (!isHolder && !pools.isUsed()) {
-            return ProbeResult.of(PoolState.UNASKED);
-        }
-        // No fence can advance inside the transaction in which a provider has prepared its tenant's connection.
-        if (spring.isDeferred(connection) || (sharing.isRuledOut() && JdbcSchemaProbe.isInTransaction(connection))) {
-            ProbeResult hidden = ProbeResult.of(PoolState.HIDDEN);
-            note(hidden);
-            return hidden;
-        }
-        boolean isAutoCommit = sharing.noteMode(connection);
-        String address = connection.getMetaData().getURL() + " " + tenant.get();
-        ProbeResult known = byAddress.get(address);
-        if (known == null && !isHolder && !isAutoCommit) {
-            return ProbeResult.of(PoolState.UNASKED);
-        }
-        if (known == null || (isHolder && known.state().mayChange())) {
-            known = query(connection, isHolder, isShared);
-            byAddress.put(address, known);
-        }
-        if (isShared && known.state() == PoolState.FENCED) {
-            throw refusal(PoolState.SHARED, null);
-        }
-        if (access().state() != PoolState.SHARED) {
-            note(known);
-        }
-        return known;
-    }
-
-    /** A holder on the main pool fails without the guard's schema, instead of running unfenced. */
-    private boolean isStrict() {
-        return role() == Role.MAIN && isOneDatabase() && !pools.isInMemory();
-    }
-
-    /** A rejected question fails a holder. Any other borrower gets its connection as it would without this library. */
-    private ProbeResult query(Connection connection, boolean isHolder, boolean isShared) throws SQLException {
+    final ProbeResult runProbe(Connection connection, boolean holdsLock, boolean isShared) throws SQLException {
         PoolSetUp.commit(source, connection);
-        JdbcSchemaProbe questions = schemaProbe();
         try {
-            return questions.access(connection, isShared);
+            return schemaProbe().run(connection, isShared);
         } catch (SQLException | RuntimeException e) {
-            if (!questions.wasRejected(connection)) {
+            if (!schemaProbe().wasRejected(connection)) {
                 throw e;
             }
-            if (isHolder) {
-                throw refusal(PoolState.REJECTS_SQL, e);
+            if (holdsLock) {
+                throw rejectCheckout(PoolState.REJECTS_SQL, e);
             }
             return ProbeResult.of(PoolState.REJECTS_SQL);
         }
@@ -291,19 +167,15 @@ final class JdbcPoolFence extends PoolFence {
         return new JdbcSchemaProbe(guard().options().replyTimeout());
     }
 
-    /** Lists the reason, unless the pool has worked before, and returns the error of the refused holder. */
-    private SQLException refusal(PoolState reason, @Nullable Exception cause) {
-        if (reason == PoolState.SHARED || access().state() != PoolState.FENCED) {
-            note(ProbeResult.of(reason));
+    /** Records the reason, and returns the exception to throw. A rejected probe leaves a fenced pool fenced. */
+    final SQLException rejectCheckout(PoolState reason, @Nullable Exception cause) {
+        if (reason == PoolState.SHARED || state() != PoolState.FENCED) {
+            setProbeResult(ProbeResult.of(reason));
         }
-        FencingGuardException refusal = new FencingGuardException(
-                FencingGuardException.Kind.PERMANENT,
-                "code under a lock cannot use the pool '" + name() + "': " + reason.explanation()
-                        + (cause == null
-                                ? ""
-                                : " (" + FencingGuardException.excerpt(String.valueOf(cause.getMessage())) + ")"),
-                cause);
-        return new SQLException(refusal.getMessage(), refusal);
+        String message = "code under a lock cannot use the pool '" + name() + "': " + reason.explanation()
+                + (cause == null ? "" : " (" + FencingGuardException.excerpt(String.valueOf(cause.getMessage())) + ")");
+        FencingGuardException failure = new FencingGuardException(FencingGuardException.Kind.PERMANENT, message, cause);
+        return new SQLException(failure.getMessage(), failure);
     }
 
     private static void await(Mono<Void> step) throws SQLException {
@@ -315,48 +187,45 @@ final class JdbcPoolFence extends PoolFence {
     }
 
     @Override
-    public Mono<Void> probe() {
-        return blocking(() -> {
+    public final JdbcFencingGuard guard() {
+        return guard.get();
+    }
+
+    @Override
+    public final Mono<Void> probe() {
+        return offload(Mono.fromCallable(() -> {
             try (WrappedBorrow borrow = WrappedBorrow.begin(source);
                     Connection connection = source.getConnection()) {
-                if (borrow.isServed() && !isOneDatabase()) {
-                    noteWrapper();
-                } else if (accessOf(connection, true, false).state() == PoolState.FENCED && isStrict()) {
-                    note(new ProbeResult(
-                            PoolState.FENCED,
-                            false,
-                            query(connection, true, false).database()));
-                }
+                probe(connection, borrow);
+                return true;
             }
-        });
+        }));
+    }
+
+    /** Probes and records the result. The primary pool is fenced regardless, so it only learns its database name. */
+    void probe(Connection connection, WrappedBorrow borrow) throws SQLException {
+        if (probeIfNeeded(connection, true).state() == PoolState.FENCED && requiresSchema()) {
+            String database = runProbe(connection, true, false).database();
+            setProbeResult(new ProbeResult(PoolState.FENCED, false, database));
+        }
     }
 
     @Override
-    public Mono<Void> createSchema() {
-        return blocking(() -> guard().createSchema());
+    public final Mono<Void> createSchema() {
+        return offload(Mono.fromRunnable(() -> guard().createSchema()));
     }
 
     @Override
-    public Mono<Void> verifySchema() {
-        return blocking(() -> guard().verifySchema());
+    public final Mono<Void> verifySchema() {
+        return offload(Mono.fromRunnable(() -> guard().verifySchema()));
     }
 
     @Override
-    public Mono<Void> enforce(String table, String resource) {
-        return blocking(() -> guard().enforce(table, resource));
+    public final Mono<Void> enforce(String table, String resource) {
+        return offload(Mono.fromRunnable(() -> guard().enforce(table, resource)));
     }
 
-    @FunctionalInterface
-    private interface Step {
-        void run() throws SQLException;
-    }
-
-    private static Mono<Void> blocking(Step step) {
-        return Mono.fromCallable(() -> {
-                    step.run();
-                    return true;
-                })
-                .subscribeOn(Schedulers.boundedElastic())
-                .then();
+    private static Mono<Void> offload(Mono<?> blocking) {
+        return blocking.subscribeOn(Schedulers.boundedElastic()).then();
     }
 }

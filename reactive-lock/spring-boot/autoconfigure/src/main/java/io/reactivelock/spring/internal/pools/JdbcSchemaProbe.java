@@ -11,32 +11,34 @@ import java.sql.Statement;
 import java.time.Duration;
 
 /**
- * The questions that a fence sends on a connection before its borrower gets it.
+ * Runs a fence's own queries on a connection before the application gets it.
  *
- * @param limit the longest wait for a reply
+ * @param limit the timeout of each query
  */
 record JdbcSchemaProbe(Duration limit) {
     private static final HiddenPart TRANSACTION = new HiddenPart(
             "whether it is in a transaction",
-            "a fence can undo the settings that its source has left uncommitted",
-            "Let the wrapper pass unwrap on to the driver.");
+            "the schema probe may roll back settings that the data source has not committed",
+            "Make the wrapper delegate unwrap to the driver.");
 
     /**
-     * Asks whether a connection can be fenced.
+     * Checks whether the connection's database has the guard's schema, and whether its user can use it.
      *
-     * @param isShared whether the connection is in the transaction of a wrapper, which the question must not end
+     * @param isShared whether the connection is in a wrapper's transaction, which the probe must not roll back
      */
-    ProbeResult access(Connection connection, boolean isShared) throws SQLException {
+    ProbeResult run(Connection connection, boolean isShared) throws SQLException {
         String sql = ProbeResult.query(connection.getMetaData().getDatabaseProductName());
         if (sql == null) {
             return ProbeResult.of(PoolState.OTHER_PRODUCT);
         }
-        return ProbeResult.parse(isShared ? reply(connection, sql) : text(connection, sql), connection.isReadOnly());
+        return ProbeResult.parse(
+                isShared ? queryWithoutRollback(connection, sql) : queryForString(connection, sql),
+                connection.isReadOnly());
     }
 
     /**
-     * Tells whether the source has lent a connection to PostgreSQL inside a transaction. A rollback would undo the
-     * settings of that transaction, such as the schema of a tenant. MySQL keeps its settings after a rollback.
+     * Returns whether a PostgreSQL connection was handed out inside a transaction. A rollback would undo that
+     * transaction's settings, such as a tenant's schema. MySQL keeps its settings after a rollback.
      */
     static boolean isInTransaction(Connection connection) throws SQLException {
         if (connection.getAutoCommit()) {
@@ -52,31 +54,31 @@ record JdbcSchemaProbe(Duration limit) {
         }
     }
 
-    /** Returns the one value of a query, and ends the transaction that it has begun, even after a failure. */
-    String text(Connection connection, String query) throws SQLException {
+    /** Returns the single value of a query. Rolls back if the query has begun a transaction, even after a failure. */
+    String queryForString(Connection connection, String query) throws SQLException {
         if (isInTransaction(connection)) {
-            return reply(connection, query);
+            return queryWithoutRollback(connection, query);
         }
-        Undo end = () -> {
+        Undo rollback = () -> {
             if (!connection.isClosed() && !connection.getAutoCommit()) {
                 connection.rollback();
             }
         };
-        Undo restore = limitNetwork(connection);
+        Undo restore = lowerNetworkTimeout(connection);
         try (restore;
-                end) {
-            return send(connection, query);
+                rollback) {
+            return execute(connection, query);
         }
     }
 
-    private String reply(Connection connection, String query) throws SQLException {
-        Undo restore = limitNetwork(connection);
+    private String queryWithoutRollback(Connection connection, String query) throws SQLException {
+        Undo restore = lowerNetworkTimeout(connection);
         try (restore) {
-            return send(connection, query);
+            return execute(connection, query);
         }
     }
 
-    private String send(Connection connection, String query) throws SQLException {
+    private String execute(Connection connection, String query) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             if (networkTimeout(connection) < 0) {
                 statement.setQueryTimeout(seconds());
@@ -88,8 +90,11 @@ record JdbcSchemaProbe(Duration limit) {
         }
     }
 
-    /** A statement's own timeout needs a server that answers, so it serves only sources that lack this one. */
-    private Undo limitNetwork(Connection connection) throws SQLException {
+    /**
+     * Lowers the network timeout until the result is closed. A query timeout works only while the server responds, so
+     * it is just the fallback.
+     */
+    private Undo lowerNetworkTimeout(Connection connection) throws SQLException {
         int before = networkTimeout(connection);
         int wanted = (int) Math.min(Integer.MAX_VALUE, Math.max(1, limit.toMillis()));
         if (before < 0 || (before > 0 && before <= wanted)) {
@@ -103,7 +108,7 @@ record JdbcSchemaProbe(Duration limit) {
         };
     }
 
-    /** Returns -1 if the source has no such setting. */
+    /** Returns -1 if the connection does not support network timeouts. */
     private static int networkTimeout(Connection connection) throws SQLException {
         try {
             return connection.getNetworkTimeout();
@@ -112,7 +117,7 @@ record JdbcSchemaProbe(Duration limit) {
         }
     }
 
-    /** Tells whether a failed question was rejected, and has not been lost with its connection. */
+    /** Returns whether a failed query was rejected, as opposed to having failed on a broken connection. */
     boolean wasRejected(Connection connection) {
         try {
             return connection.isValid(seconds());

@@ -8,8 +8,8 @@ import java.time.Duration;
 import org.springframework.beans.factory.ObjectProvider;
 
 /**
- * The application's guard observers, for a guard that exists before them: meters can depend on the {@code DataSource}.
- * Events before the end of the singletons' creation are not reported.
+ * Forwards events to the application's observer beans. A guard must exist before those beans, because meters can depend
+ * on the {@code DataSource}. Events are dropped until all singletons have been created.
  */
 final class LazyGuardObserver implements FencingGuardObserver {
     private volatile FencingGuardObserver all = NONE;

@@ -11,16 +11,17 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The fence on one source of the application's connections. It keeps the answers of the source's database, and decides
- * for JDBC and R2DBC when a holder asks again and what it gets. A subclass only borrows, asks and wraps. Thread-safe.
+ * Decides which kind of connection a lock holder gets from one {@code DataSource} or {@code ConnectionFactory}. The
+ * decision depends on the <em>probe</em>, a query for the guard's schema, whose results this class caches. The JDBC and
+ * R2DBC subclasses borrow, probe and wrap the connections. Thread-safe.
  *
  * <pre>
- * the answer on a holder's connection           the holder gets
- * --------------------------------------------  ------------------------------------------------
- * the guard is there                            a fenced connection
- * a replica, in a source of one database        a plain one, after the replica has caught up
- * a replica, behind a source that may route     a plain one, with a warning
- * no schema, no right, or another product       a plain one, with a warning
+ * the probe finds                                  the lock holder gets
+ * -----------------------------------------------  --------------------------------------------------
+ * the guard's schema                               a fenced connection
+ * a replica, in a pool with one URL                a plain connection, once the replica has caught up
+ * a replica, behind a possible router              a plain connection, and a warning is logged
+ * no schema, no privileges, or another product     a plain connection, and a warning is logged
  * </pre>
  */
 public abstract class PoolFence {
@@ -30,49 +31,49 @@ public abstract class PoolFence {
     private final boolean isOneDatabase;
     private final Set<ProbeResult> reported = ConcurrentHashMap.newKeySet();
 
-    /** The driver's connections that need no further question. Weak, so that an entry ends with its session. */
+    /** The physical connections that need no more probes. Weak, so that an entry disappears with its connection. */
     private final Set<Object> fencedSessions =
             Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private volatile Role role = Role.OTHER;
-    private volatile ProbeResult access = ProbeResult.of(PoolState.UNASKED);
+    private volatile ProbeResult probeResult = ProbeResult.of(PoolState.UNASKED);
     private volatile boolean isWrapper;
     private volatile boolean isSetUp;
 
-    /** The relation of a pool to the application's primary bean. */
+    /** How a pool relates to the application's primary {@code DataSource} or {@code ConnectionFactory} bean. */
     public enum Role {
-        /** It is that bean, or the only pool below it. The auto-configured guard prepares its database. */
+        /** The primary bean, or the only pool inside it. The auto-configured guard prepares its database. */
         MAIN,
-        /** That bean routes to it, so the settings for the schema apply to it too. */
+        /** A routing target of the primary bean. The schema properties apply to it too. */
         TENANT,
         OTHER;
 
-        /** Returns the role of the pools to which a router of this role leads. */
+        /** Returns the role of the targets of a router that has this role. */
         Role ofTargets() {
             return this == OTHER ? OTHER : TENANT;
         }
     }
 
-    /** What a holder gets from a pool. */
-    enum Loan {
+    /** The kind of connection that a lock holder gets. */
+    enum ConnectionMode {
         FENCED,
-        /** A plain connection, after the replica has shown the holder's tokens. */
-        AFTER_CATCHING_UP,
+        /** A plain connection, once the holder's tokens have reached the replica. */
+        REPLICA,
         UNFENCED
     }
 
     /**
-     * @param isOneDatabase whether all connections of the source lead to one address; any other source may route
+     * @param isOneDatabase whether all connections use the same URL; otherwise the source may be a router
      */
     PoolFence(String name, boolean isOneDatabase) {
         this.name = name;
         this.isOneDatabase = isOneDatabase;
     }
 
-    /** Returns a guard that borrows from the pool itself, past this fence. */
+    /** Returns a guard that borrows directly from the pool, bypassing this fence. */
     public abstract FencingGuard guard();
 
-    /** Borrows a connection, and notes the answer of its database. */
+    /** Borrows a connection, checks its database for the guard's schema, and records the result. */
     public abstract Mono<Void> probe();
 
     public abstract Mono<Void> createSchema();
@@ -93,28 +94,32 @@ public abstract class PoolFence {
         return role;
     }
 
-    /** A pool can be a bean before a wrapper shows its role. */
-    final void takeRole(Role found) {
+    /** Keeps the more important role, because a pool can be registered as a bean before its wrapper is found. */
+    final void promoteTo(Role found) {
         if (found.compareTo(role) < 0) {
             role = found;
         }
     }
 
-    /** Returns the latest answer for the pool as a whole. */
-    public final ProbeResult access() {
-        return access;
+    /** Returns the latest probe result for the pool as a whole. */
+    public final ProbeResult probeResult() {
+        return probeResult;
     }
 
-    final void note(ProbeResult found) {
-        access = found;
+    public final PoolState state() {
+        return probeResult.state();
     }
 
-    /** Tells whether the pools below this one have their own fences, so that it is no subject of a report. */
+    final void setProbeResult(ProbeResult found) {
+        probeResult = found;
+    }
+
+    /** Returns whether this source delegates to pools that have their own fences. Reports list those instead. */
     public final boolean isWrapper() {
         return isWrapper;
     }
 
-    final void noteWrapper() {
+    final void markAsWrapper() {
         isWrapper = true;
     }
 
@@ -122,75 +127,75 @@ public abstract class PoolFence {
         return isSetUp;
     }
 
-    final void noteSetUp() {
+    final void markSetUp() {
         isSetUp = true;
     }
 
     /**
-     * Tells whether the sessions of this pool can differ. A pool for reads can have sessions of the primary and of
-     * standbys. The main pool cannot, because the application writes through it.
+     * Returns whether the pool may connect to both the primary and standbys, as a pool for reads can. The main pool
+     * cannot, because the application writes through it.
      */
     final boolean mayMixServers() {
         return role != Role.MAIN;
     }
 
-    /** Tells whether {@link #access} is final and holds for each session, so that no holder asks again. */
+    /** Returns whether the pool's probe result cannot change and applies to all its connections. */
     final boolean isProbeResultFinal() {
-        ProbeResult ofPool = access;
-        return isSettled(ofPool) && !(ofPool.state() == PoolState.FENCED && mayMixServers());
+        ProbeResult poolResult = probeResult;
+        return isSettled(poolResult) && !(poolResult.state() == PoolState.FENCED && mayMixServers());
     }
 
-    private boolean isSettled(ProbeResult ofPool) {
-        return isOneDatabase && !ofPool.state().mayChange();
+    private boolean isSettled(ProbeResult poolResult) {
+        return isOneDatabase && !poolResult.state().mayChange();
     }
 
     /**
-     * Returns the answer for a session, or null if a holder must ask it and call {@link #learn}. A holder asks again
-     * wherever the answer may have changed, so that no write stays unchecked for long.
+     * Returns the cached result for a connection, or null if the caller must probe it and call {@link #cacheResult}. A
+     * result that may change is never reused, so that fencing starts as soon as it is possible.
      *
-     * @param session the driver's connection, which outlives the pool's handles
+     * @param session the physical connection, which outlives the pool's handles
      */
-    final @Nullable ProbeResult recall(Object session) {
+    final @Nullable ProbeResult cachedResult(Object session) {
         if (isProbeResultFinal()) {
-            return access;
+            return probeResult;
         }
         if (!fencedSessions.contains(session)) {
             return null;
         }
-        ProbeResult ofPool = isOneDatabase ? access : ProbeResult.of(PoolState.FENCED);
-        return ofPool.state().mayChange() ? null : ofPool;
+        ProbeResult poolResult = isOneDatabase ? probeResult : ProbeResult.of(PoolState.FENCED);
+        return poolResult.state().mayChange() ? null : poolResult;
     }
 
     /**
-     * Notes the answer of a session, and returns the one that holds for it. In a pool that is known to be fenced, only
-     * a replica is an exception. On any other session, the guard's own calls fail if the guard is missing.
+     * Records a connection's probe result, and returns the result to act on. Once the pool is known to be fenced, only
+     * a replica overrides that. On any other connection, the guard's own statements fail if its schema is missing.
      */
-    final ProbeResult learn(Object session, ProbeResult answer) {
-        ProbeResult ofPool = access;
-        boolean isSettled = isSettled(ofPool);
+    final ProbeResult cacheResult(Object session, ProbeResult result) {
+        ProbeResult poolResult = probeResult;
+        boolean isSettled = isSettled(poolResult);
         if (!isSettled) {
-            note(answer);
+            setProbeResult(result);
         }
-        ProbeResult holds = isSettled && !answer.state().isReplica() ? ofPool : answer;
-        if (holds.state() == PoolState.FENCED) {
+        ProbeResult effective = isSettled && !result.state().isReplica() ? poolResult : result;
+        if (effective.state() == PoolState.FENCED) {
             fencedSessions.add(session);
         }
-        return holds;
+        return effective;
     }
 
-    /** Applies the table above, and gives its warning. */
-    final Loan loanFor(ProbeResult found) {
+    /** Applies the table in the class comment, including its warnings. */
+    final ConnectionMode modeFor(ProbeResult found) {
         if (found.state() == PoolState.FENCED) {
-            return Loan.FENCED;
+            return ConnectionMode.FENCED;
         }
         if (isOneDatabase && found.state().isReplica()) {
-            return Loan.AFTER_CATCHING_UP;
+            return ConnectionMode.REPLICA;
         }
         warnOfUnfenced(found.state().isReplica() ? ProbeResult.of(PoolState.LONE_REPLICA) : found);
-        return Loan.UNFENCED;
+        return ConnectionMode.UNFENCED;
     }
 
-    /** Warns once for each database and reason that a holder gets a connection without a fence. */
+    /** Warns that a lock holder gets an unfenced connection, once per database and reason. */
     final void warnOfUnfenced(ProbeResult found) {
         if (!found.state().isHarmless() && reported.add(found)) {
             LOG.warn(

@@ -31,10 +31,11 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Post-processor that puts a proxy around each pool of one driver. The proxy keeps the pool's class, because applications
- * and Boot's metrics use it as a pool. Spring's transactions take the proxy and its pool for one resource.
+ * Base class of the post-processors that proxy the application's pools. A proxy extends its pool's class, because
+ * applications and Spring Boot's metrics depend on that class. Spring's transaction management treats the proxy and the
+ * pool as the same resource.
  *
- * @param <S> the driver's type of a source of connections
+ * @param <S> the type of a connection source: {@code DataSource} or {@code ConnectionFactory}
  */
 @SuppressWarnings("serial") // like its superclass: a post-processor is never serialised
 public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProcessor {
@@ -44,35 +45,36 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
     protected final transient FencedPools pools;
 
     private final Class<S> type;
-    private final String lendingMethod;
+    private final String checkoutMethod;
 
     /** The proxy of each source. */
-    private final transient Map<S, S> replacements = Collections.synchronizedMap(new IdentityHashMap<>());
+    private final transient Map<S, S> proxies = identityMap();
 
     private final transient Set<String> processed = ConcurrentHashMap.newKeySet();
 
     /**
-     * @param lendingMethod the name of the method that returns a connection
+     * @param checkoutMethod the name of the method that returns a connection
      */
     protected PoolPostProcessor(
-            ConfigurableListableBeanFactory beans, FencedPools pools, Class<S> type, String lendingMethod) {
+            ConfigurableListableBeanFactory beans, FencedPools pools, Class<S> type, String checkoutMethod) {
         this.beans = beans;
         this.pools = pools;
         this.type = type;
-        this.lendingMethod = lendingMethod;
+        this.checkoutMethod = checkoutMethod;
         this.advisor = advisor(MethodInvocation::proceed, MethodInvocation::proceed);
         setProxyTargetClass(true);
         setProxyClassLoader(beans.getBeanClassLoader());
     }
 
     /**
-     * Fences a source, and all that it wraps. A source can come again, with another role or with new targets.
+     * Fences a source and everything that it wraps. May be called again for the same source, with another role or after
+     * its targets have changed.
      *
-     * @return the object to use in its place
+     * @return the object to use instead of the source
      */
     protected abstract S fence(S source, String name, PoolFence.Role role);
 
-    /** Tells whether the sources of a class only pass their requests on, so that they need no proxy. */
+    /** Returns whether instances of a class only delegate to a target, and so need no proxy of their own. */
     protected abstract boolean onlyDelegates(Class<?> source);
 
     @Override
@@ -81,34 +83,34 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
             return bean;
         }
         processed.add(name);
-        pools.noteCreated(name);
-        noteBean(type.cast(bean), name);
+        pools.beanCreated(name);
+        beforeFencing(type.cast(bean), name);
         if (!pools.isOn()) {
-            pools.addUnreached(name, PoolState.TURNED_OFF);
+            pools.addUnproxied(name, PoolState.TURNED_OFF);
             return bean;
         }
         if (!onlyDelegates(bean.getClass())
                 && !canExtend(bean.getClass())
                 && isDeclaredByClass(name)
-                && !mayLoseClass(bean, name)) {
-            pools.addUnreached(name, PoolState.FINAL_CLASS);
+                && !mayUseJdkProxy(bean, name)) {
+            pools.addUnproxied(name, PoolState.FINAL_CLASS);
             return bean;
         }
         return fence(type.cast(bean), name, isMain(name) ? PoolFence.Role.MAIN : PoolFence.Role.OTHER);
     }
 
     /**
-     * Tells whether a proxy with a pool's interfaces may take its place. A look-up by class is in no definition, so
-     * only the primary pool takes that risk, and a property prevents it.
+     * Returns whether a JDK proxy may replace a pool that cannot be subclassed. That breaks {@code getBean} by class,
+     * which no bean definition reveals. Only the primary pool takes this risk, and excluding it opts out.
      */
-    private boolean mayLoseClass(Object bean, String name) {
+    private boolean mayUseJdkProxy(Object bean, String name) {
         return isMain(name)
                 && !pools.excludes(name)
                 && !BeanDefinitionInspector.needsClass(beans, name, bean.getClass());
     }
 
-    /** Learns of a bean before it is fenced. */
-    protected void noteBean(S bean, String name) {}
+    /** Called for each pool bean before it is fenced. */
+    protected void beforeFencing(S bean, String name) {}
 
     /** Lets AOT processing generate the proxy's class. */
     @Override
@@ -123,16 +125,16 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
 
     @Override
     protected final void customizeProxyFactory(ProxyFactory proxy) {
-        added().forEach(proxy::addInterface);
+        proxyInterfaces().forEach(proxy::addInterface);
     }
 
     /**
-     * Returns the one proxy of a source.
+     * Returns the proxy of a source, creating it on the first call.
      *
-     * @param lend takes the place of the method that returns a connection
+     * @param checkout intercepts the method that returns a connection
      */
-    protected final S proxy(S source, MethodInterceptor lend) {
-        return replacements.computeIfAbsent(source, first -> {
+    protected final S proxy(S source, MethodInterceptor checkout) {
+        return proxies.computeIfAbsent(source, first -> {
             ProxyFactory proxy = new ProxyFactory();
             proxy.copyFrom(this);
             proxy.setTarget(source);
@@ -141,72 +143,77 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
                 evaluateProxyInterfaces(source.getClass(), proxy);
             }
             proxy.addAdvisors(leadingAdvisors(source));
-            proxy.addAdvisor(advisor(lend, call -> fits(source, call.getArguments()) ? source : null));
+            proxy.addAdvisor(advisor(checkout, call -> canUnwrapTo(source, call.getArguments()) ? source : null));
             customizeProxyFactory(proxy);
             S created = type.cast(proxy.getProxy(getProxyClassLoader()));
-            mirror(source, created);
+            copyFields(source, created);
             return created;
         });
     }
 
-    /** Returns the advisors that a call to the proxy of a source passes first. */
+    /** Returns the advisors that run before the checkout interceptor. */
     protected List<Advisor> leadingAdvisors(S source) {
         return List.of();
     }
 
     protected final void forgetProxy(S source) {
-        replacements.remove(source);
+        proxies.remove(source);
     }
 
-    /** Tells whether a method that unwraps may return the source. It has no argument, or the wanted class. */
-    private static boolean fits(Object source, @Nullable Object[] arguments) {
+    /** Returns whether an unwrap call may return the source: it has no argument, or requests a matching class. */
+    private static boolean canUnwrapTo(Object source, @Nullable Object[] arguments) {
         return arguments.length == 0 || (arguments[0] instanceof Class<?> wanted && wanted.isInstance(source));
     }
 
-    /** Returns the source behind one of these proxies, or the argument itself. */
-    protected final S behind(S source) {
+    /** Returns the target of a {@link PoolProxy}, or the argument if it is not one. */
+    protected final S unproxy(S source) {
         return source instanceof PoolProxy proxy ? type.cast(proxy.getWrappedObject()) : source;
     }
 
-    /** The proxy's own methods, which its class lacks, return the source. */
-    private Advisor advisor(MethodInterceptor lend, MethodInterceptor unwrap) {
+    /** Intercepts the checkout method, and the methods of {@link #proxyInterfaces} that the pool does not implement. */
+    private Advisor advisor(MethodInterceptor checkout, MethodInterceptor unwrap) {
         MethodInterceptor advice =
-                call -> (call.getMethod().getName().equals(lendingMethod) ? lend : unwrap).invoke(call);
+                call -> (call.getMethod().getName().equals(checkoutMethod) ? checkout : unwrap).invoke(call);
         return new StaticMethodMatcherPointcutAdvisor(advice) {
             @Override
             public boolean matches(Method method, Class<?> target) {
                 Class<?> owner = method.getDeclaringClass();
-                return (method.getName().equals(lendingMethod) && ClassUtils.hasMethod(type, method))
-                        || (added().stream().anyMatch(owner::isAssignableFrom) && !owner.isAssignableFrom(target));
+                return (method.getName().equals(checkoutMethod) && ClassUtils.hasMethod(type, method))
+                        || (proxyInterfaces().stream().anyMatch(owner::isAssignableFrom)
+                                && !owner.isAssignableFrom(target));
             }
         };
     }
 
-    /** Returns the interfaces that each proxy gets. Their methods return the source. */
-    protected List<Class<?>> added() {
+    /** Returns the interfaces that are added to each proxy. Their methods return the proxy's target. */
+    protected List<Class<?>> proxyInterfaces() {
         return List.of(PoolProxy.class);
     }
 
     /**
-     * Copies the fields of a pool to its proxy, whose own ones are empty. Boot's meters read a field of HikariCP, and a
-     * final method runs on the proxy itself.
+     * Copies a pool's fields to its CGLIB proxy, whose own fields are empty. Spring Boot's metrics read a HikariCP
+     * field directly, and final methods run on the proxy itself.
      */
-    protected static void mirror(Object source, Object proxy) {
+    protected static void copyFields(Object source, Object proxy) {
         if (source.getClass().isInstance(proxy) && !AopUtils.isAopProxy(source)) {
             try {
                 ReflectionUtils.shallowCopyFieldState(source, proxy);
             } catch (InaccessibleObjectException e) {
-                LOG.debug("The module of a pool hides its fields, also from Boot's meters", e);
+                LOG.debug("The pool's module is not open, so Boot's metrics cannot read its fields either", e);
             }
         }
     }
 
+    static <K, V> Map<K, V> identityMap() {
+        return Collections.synchronizedMap(new IdentityHashMap<>());
+    }
+
     private boolean canExtend(Class<?> source) {
-        Method lending = ReflectionUtils.findMethod(source, lendingMethod);
+        Method checkout = ReflectionUtils.findMethod(source, checkoutMethod);
         return !source.isInterface()
                 && !Modifier.isFinal(source.getModifiers())
                 && !Modifier.isPrivate(source.getModifiers())
-                && (lending == null || !Modifier.isFinal(lending.getModifiers()));
+                && (checkout == null || !Modifier.isFinal(checkout.getModifiers()));
     }
 
     private boolean isDeclaredByClass(String name) {
@@ -218,51 +225,51 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
         return type.isAssignableFrom(declared) && !declared.isInterface();
     }
 
-    /** Fences or lists the pools that are neither beans nor the targets of one. */
-    public abstract void findOthers();
+    /** Fences the pools that are neither beans nor a bean's targets, or reports them as unfenced. */
+    public abstract void findNonBeanPools();
 
-    /** Lets a lease that names the guard of one pool reach the others that may lead to the same database. */
+    /** Makes a lease that is restricted to one pool's guard apply to all pools with the same database name. */
     public void relatePools() {}
 
     /**
-     * Creates the pools that only the application's lazy initialisation has put off. Then lists the beans that Spring
-     * has created before this post-processor, and those that it will fence later.
+     * Creates the pools that are lazy only because of global lazy initialisation. Then reports the pool beans that were
+     * created before this post-processor, or that do not exist yet.
      */
-    protected final void noteOtherBeans() {
+    protected final void reportUnprocessedBeans() {
         Stream.of(beans.getBeanNamesForType(type, false, false))
                 .filter(name -> pools.isOn() && beans.findAnnotationOnBean(name, Lazy.class, false) == null)
                 .forEach(name -> BeanDefinitionInspector.created(beans, name, type));
         names().stream()
                 .filter(name -> !processed.contains(name))
-                // The proxy of a refresh scope skips the post-processors, but each of its targets passes them.
+                // A refresh-scoped proxy is not post-processed, but each of its targets is.
                 .filter(name -> !beans.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name)))
-                .forEach(name -> pools.addUnreached(
+                .forEach(name -> pools.addUnproxied(
                         name, beans.containsSingleton(name) ? PoolState.TOO_EARLY : PoolState.UNASKED));
     }
 
     /**
-     * Explains why the beans of this driver check no writes, if the start can tell.
+     * Returns why the pool beans of this type cannot fence writes, if that is known at startup.
      *
-     * @param needsPrimary whether a fence on another bean is no substitute for one on the primary bean
+     * @param needsPrimary whether the primary bean must be fenced, rather than any bean
      */
     public final Optional<String> obstacle(boolean needsPrimary) {
         List<String> primary = names().stream().filter(this::isMain).toList();
         List<String> deciding = needsPrimary && !primary.isEmpty() ? primary : names();
         List<String> reasons = deciding.stream()
-                .flatMap(name -> Stream.ofNullable(pools.unreached(name))
+                .flatMap(name -> Stream.ofNullable(pools.whyUnproxied(name))
                         .filter(state -> !state.isHarmless())
                         .map(state -> "the pool '" + name + "' has no fence, because " + state.explanation()))
                 .toList();
         return reasons.size() == deciding.size() ? reasons.stream().findFirst() : Optional.empty();
     }
 
-    /** Tells whether a source is a bean, or one of these proxies. */
+    /** Returns whether a source is a bean or a {@link PoolProxy}. */
     protected final boolean isKnown(S source) {
-        return behind(source) != source
+        return unproxy(source) != source
                 || names().stream().anyMatch(name -> beans.containsSingleton(name) && beans.getBean(name) == source);
     }
 
-    /** Chooses as injection does, which cannot be asked while the bean is in creation. */
+    /** Returns whether autowiring would choose this bean. Spring cannot resolve that while the bean is in creation. */
     protected final boolean isMain(String name) {
         List<String> names = preferring(names(), BeanDefinition::isAutowireCandidate);
         names = preferring(names, bean -> !(bean instanceof AbstractBeanDefinition own) || own.isDefaultCandidate());
@@ -271,7 +278,7 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
         return names.equals(List.of(name));
     }
 
-    /** Returns the names of the beans of this driver. */
+    /** Returns the names of all pool beans of this type. */
     public final List<String> names() {
         return List.of(beans.getBeanNamesForType(type, true, false));
     }

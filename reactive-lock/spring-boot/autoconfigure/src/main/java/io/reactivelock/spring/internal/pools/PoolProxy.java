@@ -3,9 +3,9 @@ package io.reactivelock.spring.internal.pools;
 import org.springframework.aop.RawTargetAccess;
 import org.springframework.core.InfrastructureProxy;
 
-/** The proxy of a pool, which Spring's transactions take for the same resource as that pool. */
+/** Implemented by each pool's proxy, so that Spring's transactions treat the proxy and the pool as one resource. */
 public interface PoolProxy extends InfrastructureProxy, RawTargetAccess {
-    /** Declared again, because Spring's AOP would otherwise return the proxy in the place of its target. */
+    /** Redeclared here, because Spring AOP would otherwise return the proxy instead of its target. */
     @Override
     Object getWrappedObject();
 }

@@ -7,20 +7,23 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A database's own answer to the question whether a connection can be fenced.
+ * The result of the schema probe, a query that checks whether a connection can be fenced.
  *
- * @param database the name of the database, or empty if nobody has asked
+ * @param database the name of the database, or empty if no query was sent
  */
 public record ProbeResult(PoolState state, boolean isReadOnly, String database) {
-    /** Both queries reply with one text: 1 for a read-only session, the access to the guard from 0 to 3, and a name. */
-    private static final String OF_POSTGRES = """
+    /**
+     * Both probes return one string: a read-only flag, an access level and the database name. The levels are 0 (no
+     * schema), 1 (no privileges), 2 (read access) and 3 (write access).
+     */
+    private static final String POSTGRES_PROBE = """
             SELECT pg_catalog.concat(pg_catalog.current_setting('transaction_read_only')::pg_catalog.bool::pg_catalog.int4,
               CASE WHEN guard IS NULL THEN 0 WHEN pg_catalog.has_table_privilege(guard, 'UPDATE') THEN 3
                 WHEN pg_catalog.has_table_privilege(guard, 'SELECT') THEN 2 ELSE 1 END, pg_catalog.current_database())
             FROM pg_catalog.to_regclass('fencing_guard') AS guard""";
 
-    /** The views list only the objects on which the login has a right. */
-    private static final String OF_MYSQL = """
+    /** {@code information_schema} lists only the objects on which the user has a privilege. */
+    private static final String MYSQL_PROBE = """
             SELECT CONCAT(IF(CAST(@@global.read_only AS CHAR) IN ('0', 'OFF') AND NOT @@global.innodb_read_only, '0', '1'),
               CASE WHEN NOT EXISTS (SELECT 1 FROM information_schema.tables
                   WHERE table_schema = DATABASE() AND table_name = 'fencing_guard') THEN '0'
@@ -28,20 +31,20 @@ public record ProbeResult(PoolState state, boolean isReadOnly, String database) 
                   WHERE routine_schema = DATABASE() AND routine_name = 'fencing_guard_advance') THEN '3'
                 ELSE '2' END, COALESCE(DATABASE(), ''))""";
 
-    /** Returns a state that needs no question. */
+    /** Returns a result that is known without a query. */
     static ProbeResult of(PoolState state) {
         return new ProbeResult(state, false, "");
     }
 
-    /** Returns the query for a product, or null if the guard does not know that product. */
+    /** Returns the probe's SQL for a database product, or null if the guard does not support it. */
     static @Nullable String query(String product) {
         if (isMySql(product)) {
-            return OF_MYSQL;
+            return MYSQL_PROBE;
         }
-        return product.toLowerCase(Locale.ROOT).contains("postgresql") ? OF_POSTGRES : null;
+        return product.toLowerCase(Locale.ROOT).contains("postgresql") ? POSTGRES_PROBE : null;
     }
 
-    /** Returns the query for the token that a replica shows, as a text. The guard's own calls refuse a replica. */
+    /** Returns the SQL that reads a lock's token on a replica, as a string. The guard's own calls reject replicas. */
     static String tokenQuery(String product, String lock) {
         String name = HexFormat.of().formatHex(lock.getBytes(StandardCharsets.UTF_8));
         return "SELECT concat(coalesce(max(token), 0)) FROM fencing_guard WHERE resource = "
@@ -53,9 +56,9 @@ public record ProbeResult(PoolState state, boolean isReadOnly, String database) 
     }
 
     /**
-     * Reads the reply to {@link #query}.
+     * Parses the value that the {@linkplain #query probe} has returned.
      *
-     * @param isDeclaredReadOnly whether the pool lends its connections as read-only
+     * @param isDeclaredReadOnly whether the pool marks its connections as read-only
      */
     static ProbeResult parse(String reply, boolean isDeclaredReadOnly) {
         boolean isReadOnly = isDeclaredReadOnly || reply.charAt(0) == '1';

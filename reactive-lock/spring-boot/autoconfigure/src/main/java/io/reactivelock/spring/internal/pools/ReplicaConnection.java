@@ -10,45 +10,45 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * A replica's connection that a holder gets when it has shown the holder's tokens. Other threads ask it, so that the
- * holder's wait has a limit. Thread-safe.
+ * Reads tokens on a replica's JDBC connection while a lock holder waits for it to catch up. The queries run on other
+ * threads, so that the holder's wait can time out. Thread-safe.
  */
 final class ReplicaConnection {
-    /** Applications configure this logger by its released name. */
+    /** The logger name must not change, because applications may configure it. */
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.ReplicaConnection");
 
     private final Connection connection;
-    private final JdbcSchemaProbe questions;
-    private final Lock oneCall = new ReentrantLock();
+    private final JdbcSchemaProbe probe;
+    private final Lock connectionLock = new ReentrantLock();
 
-    ReplicaConnection(Connection connection, JdbcSchemaProbe questions) {
+    ReplicaConnection(Connection connection, JdbcSchemaProbe probe) {
         this.connection = connection;
-        this.questions = questions;
+        this.probe = probe;
     }
 
-    Mono<String> shownToken(String lock) {
+    Mono<String> readToken(String lock) {
         return Mono.fromCallable(() -> {
-                    oneCall.lock();
+                    connectionLock.lock();
                     try {
                         String product = connection.getMetaData().getDatabaseProductName();
-                        return questions.text(connection, ProbeResult.tokenQuery(product, lock));
+                        return probe.queryForString(connection, ProbeResult.tokenQuery(product, lock));
                     } finally {
-                        oneCall.unlock();
+                        connectionLock.unlock();
                     }
                 })
                 .subscribeOn(Schedulers.boundedElastic());
     }
 
-    /** Returns the connection to its pool, but only after the last question, which may still wait for its reply. */
-    void giveUp() {
+    /** Returns the connection to its pool once any running query has finished. */
+    void closeInBackground() {
         Schedulers.boundedElastic().schedule(() -> {
-            oneCall.lock();
+            connectionLock.lock();
             try {
                 connection.close();
             } catch (SQLException e) {
                 LOG.debug("Could not close the connection to a replica", e);
             } finally {
-                oneCall.unlock();
+                connectionLock.unlock();
             }
         });
     }

@@ -9,61 +9,52 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Finds out whether an unknown wrapper owns the transaction of the connection that it has lent. A fence above such a
- * wrapper would miss the commit, and would roll the work back at each close. The test sends no SQL, and ends no
- * transaction. Thread-safe.
+ * Detects an unknown wrapper that hands out the connection of a transaction which it manages itself. A fence around
+ * such a wrapper would miss the commit, and would roll the work back at every {@code close()}. The detection sends no
+ * SQL and ends no transaction. Thread-safe.
  *
  * <pre>
- * the connection                                                      is
- * ------------------------------------------------------------------  ----------
- * is in auto-commit                                                   not shared
- * stays open after its close                                          shared
- * has the session of a second loan, and the source also lends others  shared
- * in auto-commit
+ * observation                                                          conclusion
+ * -------------------------------------------------------------------  ----------
+ * the connection is in auto-commit mode                                not shared
+ * it stays open after close()                                          shared
+ * a second checkout returns the same physical connection, and the      shared
+ * data source has returned auto-commit connections before
  * </pre>
  */
 final class SharedConnectionDetector {
     /**
-     * The addresses whose pools have turned auto-commit off themselves. Their holders need no second loan, for which
-     * they would wait for each other in a busy pool.
+     * The URLs whose pools disable auto-commit themselves. They skip the second checkout, during which lock holders
+     * could wait for each other in a busy pool.
      */
     private final Set<String> withoutAutoCommit = ConcurrentHashMap.newKeySet();
 
-    private volatile boolean isRuledOut;
-    private volatile boolean lendsInAutoCommit;
+    private volatile boolean hasSeenAutoCommit;
 
-    /** The connection to use after the test. */
-    record Loan(Connection connection, boolean isShared) {}
+    /** The connection to use after the detection, and whether it is shared. */
+    record Result(Connection connection, boolean isShared) {}
 
-    void ruleOut() {
-        isRuledOut = true;
-    }
-
-    boolean isRuledOut() {
-        return isRuledOut;
-    }
-
-    /** Returns whether a connection that the source has just lent is in auto-commit. */
-    boolean noteMode(Connection connection) throws SQLException {
+    /** Returns whether a newly borrowed connection is in auto-commit mode, and remembers if it is. */
+    boolean recordAutoCommit(Connection connection) throws SQLException {
         boolean isAutoCommit = connection.getAutoCommit();
         if (isAutoCommit) {
-            lendsInAutoCommit = true;
+            hasSeenAutoCommit = true;
         }
         return isAutoCommit;
     }
 
-    /** Takes over a connection that nobody has used yet. */
-    Loan examine(Connection first, ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
+    /** Examines an unused connection. This may close it and borrow another, so use only the one in the result. */
+    Result examine(Connection first, ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
         Connection connection = first;
         try {
-            if (isRuledOut || first.getAutoCommit() || !JdbcFencingGuard.supports(first)) {
-                return new Loan(first, false);
+            if (first.getAutoCommit() || !JdbcFencingGuard.supports(first)) {
+                return new Result(first, false);
             }
             first.close();
-            boolean isKept = !first.isClosed();
+            boolean staysOpen = !first.isClosed();
             connection = borrow.run();
-            // A second loan can wait for an exhausted pool, so a source that never uses auto-commit is spared it.
-            return new Loan(connection, isKept || (lendsInAutoCommit && isLentAgain(connection, borrow)));
+            // A second checkout can block on an exhausted pool, so skip it if the source never uses auto-commit.
+            return new Result(connection, staysOpen || (hasSeenAutoCommit && isHandedOutTwice(connection, borrow)));
         } catch (SQLException | RuntimeException e) {
             Connection abandoned = connection;
             try (abandoned) {
@@ -72,17 +63,17 @@ final class SharedConnectionDetector {
         }
     }
 
-    private boolean isLentAgain(Connection connection, ThreadLeases.Call<Connection, SQLException> borrow)
+    private boolean isHandedOutTwice(Connection connection, ThreadLeases.Call<Connection, SQLException> borrow)
             throws SQLException {
-        String address = String.valueOf(connection.getMetaData().getURL());
-        if (withoutAutoCommit.contains(address)) {
+        String url = String.valueOf(connection.getMetaData().getURL());
+        if (withoutAutoCommit.contains(url)) {
             return false;
         }
         try (Connection second = borrow.run()) {
             if (JdbcConnections.unwrapPhysical(second) == JdbcConnections.unwrapPhysical(connection)) {
                 return true;
             }
-            withoutAutoCommit.add(address);
+            withoutAutoCommit.add(url);
             return false;
         }
     }

@@ -29,11 +29,11 @@ import org.springframework.jdbc.support.JdbcAccessor;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.util.ClassUtils;
 
-/** The wrappers and routers of spring-jdbc, which an application may lack. Each method is harmless without them. */
+/** Support for spring-jdbc's wrappers and routers. Every method is safe to call without that optional module. */
 final class SpringDataSources {
     private final boolean isPresent;
 
-    /** Fences a source, and returns the object to use in its place. */
+    /** Fences a data source, and returns the object to use instead. */
     @FunctionalInterface
     interface Fencing {
         DataSource around(DataSource source, String name, PoolFence.Role role);
@@ -44,52 +44,52 @@ final class SpringDataSources {
     }
 
     /**
-     * Tells whether a wrapper borrows later than its caller, or shares the connection of a transaction. A fence above it
-     * would not see the commit.
+     * Returns whether the class is a <em>deferring</em> proxy: a lazy one, which borrows at the first statement, or a
+     * transaction-aware one, which shares the transaction's connection. A fence around it would not see the commit.
      */
     boolean defers(Class<?> type) {
-        return isPresent && Present.defers(type);
+        return isPresent && SpringJdbc.defers(type);
     }
 
-    /** Tells whether a connection comes from such a wrapper. */
+    /** Returns whether a connection comes from a deferring proxy. */
     boolean isDeferred(Connection connection) {
-        return isPresent && Present.isDeferred(connection);
+        return isPresent && SpringJdbc.isDeferred(connection);
     }
 
-    /** Returns the first source from the top that does not defer. */
-    DataSource prompt(DataSource source) {
-        return isPresent ? Present.prompt(source) : source;
+    /** Returns the outermost data source that is not a deferring proxy. */
+    DataSource skipDeferring(DataSource source) {
+        return isPresent ? SpringJdbc.skipDeferring(source) : source;
     }
 
-    /** Returns Spring's wrapper inside a wrapper of another library, such as a logging proxy. */
-    Optional<DataSource> deferringInside(DataSource source) {
-        return isPresent ? Present.deferringInside(source) : Optional.empty();
+    /** Finds a deferring proxy inside another library's wrapper, such as a logging proxy. */
+    Optional<DataSource> findDeferring(DataSource source) {
+        return isPresent ? SpringJdbc.findDeferring(source) : Optional.empty();
     }
 
     boolean hasTargets(DataSource source) {
-        return isPresent && Present.hasTargets(source);
+        return isPresent && SpringJdbc.hasTargets(source);
     }
 
-    /** Puts the fence below a wrapper or a router, and tells whether that has changed a target. */
+    /** Fences the targets of a wrapper or router, and returns whether any was replaced. */
     boolean fenceTargets(DataSource source, String name, PoolFence.Role role, Fencing fencing) {
-        return isPresent && Present.fenceTargets(source, name, role, fencing);
+        return isPresent && SpringJdbc.fenceTargets(source, name, role, fencing);
     }
 
-    /** Asks a router for the connection of a writer, so that it does not choose a replica for a holder. */
+    /** Clears the transaction's read-only flag during the checkout, so that a router does not choose a replica. */
     Connection asWriter(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
-        return isPresent ? Present.asWriter(borrow) : borrow.run();
+        return isPresent ? SpringJdbc.asWriter(borrow) : borrow.run();
     }
 
-    /** Fences the pools that are no beans, but that a template, a client or a transaction manager has. */
-    void fenceUsers(ListableBeanFactory beans, BiFunction<DataSource, String, DataSource> fence) {
+    /** Fences the pools of templates, clients and transaction managers, which need not be beans themselves. */
+    void fenceClientPools(ListableBeanFactory beans, BiFunction<DataSource, String, DataSource> fence) {
         if (isPresent) {
-            Present.fenceUsers(beans, fence);
+            SpringJdbc.fenceClientPools(beans, fence);
         }
     }
 
-    /** A class of its own, so that the JVM loads it only with spring-jdbc. */
-    private static final class Present {
-        /** The field of a {@link JdbcClient}, which has no getter. */
+    /** Isolates the optional dependency on spring-jdbc. */
+    private static final class SpringJdbc {
+        /** The field that holds a {@link JdbcClient}'s template. It has no getter. */
         private static final String TEMPLATE = "namedParamOps";
 
         static boolean defers(Class<?> type) {
@@ -101,13 +101,13 @@ final class SpringDataSources {
             return connection instanceof ConnectionProxy;
         }
 
-        static DataSource prompt(DataSource source) {
+        static DataSource skipDeferring(DataSource source) {
             return defers(source.getClass())
-                    ? prompt(Objects.requireNonNull(((DelegatingDataSource) source).getTargetDataSource()))
+                    ? skipDeferring(Objects.requireNonNull(((DelegatingDataSource) source).getTargetDataSource()))
                     : source;
         }
 
-        static Optional<DataSource> deferringInside(DataSource source) {
+        static Optional<DataSource> findDeferring(DataSource source) {
             try {
                 for (Class<? extends DataSource> type :
                         List.of(TransactionAwareDataSourceProxy.class, LazyConnectionDataSourceProxy.class)) {
@@ -116,8 +116,8 @@ final class SpringDataSources {
                     }
                 }
                 return Optional.empty();
-            } catch (SQLException | RuntimeException noAnswer) {
-                return Optional.empty(); // a router has no target yet; its connections show the same later
+            } catch (SQLException | RuntimeException cannotUnwrap) {
+                return Optional.empty(); // a router without a target; isDeferred detects its connections later
             }
         }
 
@@ -126,22 +126,21 @@ final class SpringDataSources {
         }
 
         static boolean fenceTargets(DataSource source, String name, PoolFence.Role role, Fencing fencing) {
-            Targets<DataSource> targets = new Targets<>(source, DataSource.class);
+            TargetAccessor<DataSource> targets = new TargetAccessor<>(source, DataSource.class);
             if (source instanceof AbstractRoutingDataSource) {
-                PoolFence.Role ofTarget = role.ofTargets();
+                PoolFence.Role targetRole = role.ofTargets();
                 boolean hasChanged = targets.replaceAll(
                         "resolvedDataSources",
-                        (key, target) -> fencing.around(target, name + "[" + key + "]", ofTarget));
+                        (key, target) -> fencing.around(target, name + "[" + key + "]", targetRole));
                 return targets.replace(
                                 "resolvedDefaultDataSource",
-                                target -> fencing.around(target, name + "[default]", ofTarget))
+                                target -> fencing.around(target, name + "[default]", targetRole))
                         || hasChanged;
             }
             if (source instanceof LazyConnectionDataSourceProxy lazy) {
                 targets.replace(
                         "readOnlyDataSource",
-                        replica ->
-                                replica instanceof PrimaryForHolders ? replica : new PrimaryForHolders(replica, lazy));
+                        replica -> replica instanceof LockAwareReplica ? replica : new LockAwareReplica(replica, lazy));
             }
             return source instanceof DelegatingDataSource
                     && targets.replace("targetDataSource", target -> fencing.around(target, name + "[target]", role));
@@ -157,7 +156,7 @@ final class SpringDataSources {
             }
         }
 
-        static void fenceUsers(ListableBeanFactory beans, BiFunction<DataSource, String, DataSource> fence) {
+        static void fenceClientPools(ListableBeanFactory beans, BiFunction<DataSource, String, DataSource> fence) {
             Map<String, JdbcAccessor> templates = BeanDefinitionInspector.singletons(beans, JdbcAccessor.class);
             Map<String, NamedParameterJdbcOperations> wrappers =
                     new TreeMap<>(BeanDefinitionInspector.singletons(beans, NamedParameterJdbcTemplate.class));
@@ -189,11 +188,14 @@ final class SpringDataSources {
         }
     }
 
-    /** Takes the place of the replica of a lazy proxy, because a holder must read what its predecessor has written. */
-    private static final class PrimaryForHolders extends DelegatingDataSource {
+    /**
+     * Replaces a lazy proxy's read-only data source. It sends lock holders to the primary, because they must see the
+     * previous holder's writes.
+     */
+    private static final class LockAwareReplica extends DelegatingDataSource {
         private final LazyConnectionDataSourceProxy lazy;
 
-        PrimaryForHolders(DataSource replica, LazyConnectionDataSourceProxy lazy) {
+        LockAwareReplica(DataSource replica, LazyConnectionDataSourceProxy lazy) {
             super(replica);
             this.lazy = lazy;
         }

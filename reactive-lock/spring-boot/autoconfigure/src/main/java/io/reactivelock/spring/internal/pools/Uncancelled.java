@@ -5,19 +5,19 @@ import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
 
-/** Steps on a connection that must run to their end, because a cancel would leave its state unknown. */
+/** Protects operations on a connection from cancellation, which would leave its state unknown. */
 public final class Uncancelled {
     private Uncancelled() {}
 
     /**
-     * Emits the result of the steps. After a cancel, the steps go on, and their result is undone. Errors of the
-     * undoing are ignored, because no subscriber is left to receive them.
+     * Emits the result of the steps. After a cancellation, the steps run to completion and their result is undone.
+     * Errors from {@code undo} are ignored, because no subscriber is left to receive them.
      */
     public static <T> Mono<T> orUndo(Mono<T> steps, Function<T, Publisher<Void>> undo) {
         return Mono.deferContextual(context -> {
             AtomicBoolean isTaken = new AtomicBoolean(); // by the subscriber or by its cancellation
             Mono<T> ready = steps.cache();
-            // Spring takes an empty ending for a success, so a cancellation that wins the race ends without a signal.
+            // Spring treats an empty completion as success, so emit no signal if the cancellation wins the race.
             return ready.flatMap(result -> isTaken.compareAndSet(false, true) ? Mono.just(result) : Mono.<T>never())
                     .doOnCancel(() -> {
                         if (isTaken.compareAndSet(false, true)) {

@@ -14,19 +14,19 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * The locked methods that should be fenced, and are not. The start finds some of them. The others show by never using a
- * fenced connection, so each method is watched until it first does. Thread-safe.
+ * Collects the locked methods that should be fenced but are not. Startup checks report some of them. To find the rest,
+ * each method is watched until it first uses a fenced connection. Thread-safe.
  */
 public final class UnfencedMethodDetector {
     private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
 
-    /** Enough runs for a method that sometimes returns before its first statement. */
-    private static final int MANY_RUNS = 100;
+    /** The number of runs before a warning. It allows for methods that often return before their first statement. */
+    private static final int WARNING_THRESHOLD = 100;
 
     private final BooleanSupplier hasFencedPool;
     private final Map<String, String> unfenced = new ConcurrentSkipListMap<>();
 
-    /** Tells for the lease of each watched run whether it has got a fenced connection. */
+    /** Whether each watched invocation has used a fenced connection, by the token of its lease. */
     private final Map<FencingToken, AtomicBoolean> running = new ConcurrentHashMap<>();
 
     UnfencedMethodDetector(BooleanSupplier hasFencedPool) {
@@ -46,8 +46,8 @@ public final class UnfencedMethodDetector {
                 .toList();
     }
 
-    /** Notes that a holder gets a fenced connection. */
-    void noteUse(Supplier<? extends Collection<FencingToken>> tokens) {
+    /** Records that the holder of these tokens is getting a fenced connection. */
+    void recordUse(Supplier<? extends Collection<FencingToken>> tokens) {
         if (running.isEmpty()) {
             return;
         }
@@ -59,12 +59,12 @@ public final class UnfencedMethodDetector {
         }
     }
 
-    /** Starts to watch a method. The second argument is the advice for a method that writes nothing. */
+    /** Starts watching a method. {@code ifHarmless} is the warning's advice for a method that writes nothing. */
     public Watch watch(String method, String ifHarmless) {
         return new Watch(method, ifHarmless);
     }
 
-    /** The runs of one method. */
+    /** Tracks the invocations of one method. */
     public final class Watch {
         private final String method;
         private final String ifHarmless;
@@ -76,7 +76,7 @@ public final class UnfencedMethodDetector {
             this.ifHarmless = ifHarmless;
         }
 
-        /** Tells whether the method has used a fenced connection, so that its further runs cost nothing. */
+        /** Returns whether the method has used a fenced connection, so that it no longer needs tracking. */
         public boolean isOver() {
             return isOver;
         }
@@ -90,19 +90,23 @@ public final class UnfencedMethodDetector {
             unfenced.remove(method);
         }
 
-        /** Without a fenced pool, as on H2, the application expects no fence, and the list of its pools says why. */
+        /**
+         * Counts a run that used no fenced connection. If no pool is fenced, as on H2, that is expected, and the pool
+         * report already explains it.
+         */
         private synchronized void miss() {
-            if (!isOver && hasFencedPool.getAsBoolean() && ++misses == MANY_RUNS) {
+            if (!isOver && hasFencedPool.getAsBoolean() && ++misses == WARNING_THRESHOLD) {
                 report(
                         method,
-                        "it has run " + MANY_RUNS + " times without using a fenced connection. Declare its pool as a"
+                        "it has run " + WARNING_THRESHOLD
+                                + " times without using a fenced connection. Declare its pool as a"
                                 + " bean, and write on the method's own thread or in the chain that it returns. If it"
                                 + " writes nothing to an SQL database, " + ifHarmless);
             }
         }
     }
 
-    /** One run of a method. A re-entry has the token of the outer run, and shares its answer. */
+    /** One invocation of a method. A nested call has the outer call's token, and so shares its usage flag. */
     public final class Run implements AutoCloseable {
         private final Watch watch;
         private final FencingToken token;
@@ -118,9 +122,9 @@ public final class UnfencedMethodDetector {
         }
 
         /**
-         * Counts the run. A failed one does not count, because it may have stopped before its first statement.
+         * Counts a successful run. Failed runs do not count, because they may have ended before their first statement.
          *
-         * @param hasCommitted whether a guard has accepted a write, which needs no fenced pool
+         * @param hasCommitted whether a guard has accepted a write, which is possible without a fenced pool
          */
         public void succeeded(boolean hasCommitted) {
             if (hasCommitted || isUsed.get()) {

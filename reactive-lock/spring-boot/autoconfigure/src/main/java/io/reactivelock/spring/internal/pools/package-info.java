@@ -1,30 +1,55 @@
 /**
- * The fences on the application's pools, for JDBC and R2DBC. This package uses no other one of this module.
- * Start reading at the table in {@code PoolFence}.
+ * Gives {@code @Locked} methods fenced connections from the application's own JDBC and R2DBC pools.
  *
- * <p>At startup, {@code DataSourcePostProcessor} and {@code ConnectionFactoryPostProcessor} put a proxy with a
- * {@code PoolFence} around each pool. They also replace the targets inside Spring's wrappers and routers, so that
- * whoever commits passes a fence. {@code FencedPools} lists all fences. {@code PoolStartUp} prepares their databases,
- * and logs which pools are fenced.
+ * <p>Each lease has a fencing token, and the database stores the highest token of each lock, called its <em>fence</em>.
+ * A new lock holder first <em>advances</em> the fence to its token. A <em>fenced connection</em> checks that token at
+ * the start of each transaction and at its commit, so a holder that has been overtaken cannot commit. The guard modules
+ * implement those connections. This package decides when to use them, with one {@code PoolFence} object per pool. It
+ * depends on no other package of this module.
  *
- * <p>A locked method then gets its connection in these steps:
+ * <h2>At startup</h2>
+ *
+ * <p>{@code DataSourcePostProcessor} and {@code ConnectionFactoryPostProcessor} replace each pool bean with a proxy,
+ * which passes {@code getConnection()} or {@code create()} to the pool's {@code PoolFence}. Transaction managers and
+ * repositories are injected with that proxy, so they need not know about locks. {@code FencedPools} is the registry of
+ * all pools.
+ *
+ * <h2>A call on JDBC</h2>
  *
  * <ol>
- *   <li>{@code BlockingMethod} or {@code ReactiveMethod} takes the lock. The lease is bound to the thread, or travels
- *       in the Context.
- *   <li>A transaction manager or a repository asks the pool's proxy for a connection, which calls {@code JdbcPoolFence}
- *       or {@code R2dbcPoolFence}.
- *   <li>That class looks for the caller's fenced leases, and acquires a connection. A lock holder waits for at most the
- *       {@code silenceLimit}.
- *   <li>{@code PoolFence} queries the database for its {@code ProbeResult}, unless the answer is cached. Behind a
- *       router, it caches one answer for each URL.
- *   <li>{@code PoolFence.loanFor} decides whether the holder gets a fenced or a plain connection. On a replica,
- *       {@code FencedPools.caughtUp} first waits for the holder's tokens.
+ *   <li>The {@code @Locked} interceptor (see the {@code aop} package) acquires the lock before the transaction begins,
+ *       and binds the lease to the thread in {@code ThreadLeases}.
+ *   <li>The transaction manager or a repository calls the proxy, which leads to {@code JdbcPoolFence.checkOut}.
+ *   <li>That method borrows from the real pool, and {@code JdbcFencingGuard} wraps the result in a
+ *       {@code FencedConnection}. Callers without a lock get the wrapper too, because their thread may acquire one
+ *       later.
+ *   <li>The connection looks up the thread's leases for each statement. The first statement advances the fence, unless
+ *       acquiring the lock has already done so, as it can when the locks use the same pool.
  * </ol>
  *
- * <p>Most calls skip the last two steps, because the main pool is known to be fenced. On JDBC, the fence advances with
- * the grant if the locks use the same pool, and otherwise with the first statement. Code without a lock gets the pool's
- * own connection on R2DBC. On JDBC it gets a {@code FencedConnection} too, because its thread can take a lock later.
+ * <h2>A call on R2DBC</h2>
+ *
+ * <ol>
+ *   <li>The interceptor acquires the lock through the guard, which advances the fence before the method runs. The lease
+ *       travels in the Reactor Context of the publisher that the method returns.
+ *   <li>The transaction manager or a repository subscribes to the proxy's {@code create()}, which leads to
+ *       {@code R2dbcPoolFence.getConnection}.
+ *   <li>That method reads the tokens from the subscriber's Context and borrows from the real pool.
+ *       {@code CheckedConnections} wraps the result in a {@code FencedR2dbcConnection} for those tokens.
+ *   <li>A subscriber without a fenced lease gets an unfenced connection. {@code UnlockedAcquisition} only keeps its
+ *       cancellation from returning an open transaction to the pool.
+ * </ol>
+ *
+ * <p>In both cases, a lock holder waits for the pool for at most the guard's {@code silenceLimit}.
+ *
+ * <h2>Other pools and routers</h2>
+ *
+ * <p>The steps above describe the primary pool, which is known to be fenced. Any other pool may lack the guard's schema
+ * or lead to a replica, so its connections are first <em>probed</em> with one query. The table in {@code PoolFence}
+ * maps the {@code ProbeResult} to a fenced or plain connection, and {@code PoolState} explains it to the user.
+ *
+ * <p>A fence must see every commit, so the post-processors also proxy the pools inside known wrappers and routers. On
+ * JDBC, {@code JdbcRouterFence} handles the connections of pools that they cannot reach.
  */
 @NullMarked
 package io.reactivelock.spring.internal.pools;

@@ -76,7 +76,7 @@ final class BlockingTransactionAwareLockClient extends DelegatingLockClient {
         }
         TransactionBoundLease bound = new TransactionBoundLease(outer);
         TransactionSynchronizationManager.bindResource(key, bound);
-        Runnable stopSharing = Callers.lendToTasks(outer, bound::current);
+        Runnable stopSharing = Callers.shareWithTasks(outer, bound::current);
         TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
             @Override
             public void afterCompletion(int status) {

@@ -33,9 +33,9 @@ class JdbcSchemaProbeTest {
         try (Connection blocker = connect();
                 Connection connection = connect()) {
             String lock = "SELECT pg_advisory_lock(810039)::text";
-            PATIENT.text(blocker, lock);
+            PATIENT.queryForString(blocker, lock);
 
-            assertThatThrownBy(() -> new JdbcSchemaProbe(Duration.ofMillis(50)).text(connection, lock))
+            assertThatThrownBy(() -> new JdbcSchemaProbe(Duration.ofMillis(50)).queryForString(connection, lock))
                     .hasRootCauseInstanceOf(SocketTimeoutException.class);
             assertThat(PATIENT.wasRejected(connection)).isFalse();
         }
@@ -54,8 +54,8 @@ class JdbcSchemaProbeTest {
                         return method.invoke(connection, arguments);
                     });
 
-            assertThat(PATIENT.text(hiding, "SELECT 'first'")).isEqualTo("first");
-            assertThat(PATIENT.text(hiding, "SELECT 'second'")).isEqualTo("second");
+            assertThat(PATIENT.queryForString(hiding, "SELECT 'first'")).isEqualTo("first");
+            assertThat(PATIENT.queryForString(hiding, "SELECT 'second'")).isEqualTo("second");
         }
 
         assertThat(log.getAll()).containsOnlyOnce("hides whether it is in a transaction");
@@ -69,10 +69,11 @@ class JdbcSchemaProbeTest {
         try (Connection connection = connect()) {
             connection.setAutoCommit(false);
 
-            assertThatThrownBy(() -> PATIENT.text(connection, "SELECT unknown")).isInstanceOf(SQLException.class);
+            assertThatThrownBy(() -> PATIENT.queryForString(connection, "SELECT unknown"))
+                    .isInstanceOf(SQLException.class);
 
             assertThat(PATIENT.wasRejected(connection)).isTrue();
-            assertThat(PATIENT.text(connection, "SELECT 'next'")).isEqualTo("next");
+            assertThat(PATIENT.queryForString(connection, "SELECT 'next'")).isEqualTo("next");
             assertThat(connection.getNetworkTimeout()).isZero();
         }
     }

@@ -10,16 +10,16 @@ import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.DirectFieldAccessor;
 
 /**
- * The sources inside a known wrapper or router. Its setters would cut the link to a map that the application
- * still changes, and some wrappers have none, so this class uses the fields. It fails if one has been renamed.
+ * Replaces the targets inside a known wrapper or router. It accesses the fields directly, because some wrappers have no
+ * setters, and a setter would disconnect a map that the application still updates. Fails if a field was renamed.
  *
- * @param <S> the driver's type of a source of connections
+ * @param <S> {@code DataSource} or {@code ConnectionFactory}
  */
-final class Targets<S> {
+final class TargetAccessor<S> {
     private final DirectFieldAccessor fields;
     private final Class<S> type;
 
-    Targets(Object wrapper, Class<S> type) {
+    TargetAccessor(Object wrapper, Class<S> type) {
         this.fields =
                 new DirectFieldAccessor(Objects.requireNonNullElse(AopProxyUtils.getSingletonTarget(wrapper), wrapper));
         this.type = type;
@@ -30,7 +30,7 @@ final class Targets<S> {
         return (Map<?, ?>) fields.getPropertyValue(field);
     }
 
-    /** Replaces the source in a field, and tells whether that has changed it. */
+    /** Replaces the target in a field, and returns whether it has changed. */
     boolean replace(String field, UnaryOperator<S> replacement) {
         S old = type.cast(fields.getPropertyValue(field));
         S replaced = old == null ? null : replacement.apply(old);
@@ -41,8 +41,8 @@ final class Targets<S> {
     }
 
     /**
-     * Replaces the sources in a map, and tells whether that has changed one. The map stays the same object, because the
-     * application may be installing a newer one.
+     * Replaces the targets in a map, and returns whether any has changed. The map is updated in place, because
+     * assigning the field could overwrite a newer map that the application is installing.
      */
     @SuppressWarnings("unchecked") // the map of a router
     boolean replaceAll(String field, BiFunction<Object, S, S> replacement) {

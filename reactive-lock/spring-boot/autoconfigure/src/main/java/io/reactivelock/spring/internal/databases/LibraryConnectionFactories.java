@@ -11,21 +11,22 @@ import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
-/** Chooses the factory on which the library sends its own statements, given the application's primary one. */
-final class OwnFactories {
+/** Derives the {@link ConnectionFactory} for the library's own statements from the application's primary one. */
+final class LibraryConnectionFactories {
     private static final boolean HAS_SPRING = ClassUtils.isPresent(
-            "org.springframework.r2dbc.connection.DelegatingConnectionFactory", OwnFactories.class.getClassLoader());
+            "org.springframework.r2dbc.connection.DelegatingConnectionFactory",
+            LibraryConnectionFactories.class.getClassLoader());
 
-    private OwnFactories() {}
+    private LibraryConnectionFactories() {}
 
-    /** The guard commits by itself, so it must not get the connection of the application's transaction. */
+    /** Removes transaction-aware proxies. The guard commits, so it must not join the application's transaction. */
     static ConnectionFactory forGuard(ConnectionFactory primary) {
         return HAS_SPRING ? Spring.unshared(primary) : primary;
     }
 
     /**
-     * A router chooses by the subscriber's Context, which a renewal lacks. All locks therefore live in the database that
-     * it chooses for an empty Context.
+     * Also hides the subscriber's Context from routers. A renewal lacks that Context, so all locks must live in the
+     * database that the router chooses for an empty one.
      */
     static ConnectionFactory forLocks(ConnectionFactory primary) {
         ConnectionFactory factory = forGuard(primary);
@@ -35,7 +36,7 @@ final class OwnFactories {
     private record WithoutContext(ConnectionFactory router) implements ConnectionFactory, Wrapped<ConnectionFactory> {
         @Override
         public Mono<Connection> create() {
-            return Mono.<Connection>from(router.create()).contextWrite(ofCaller -> Context.empty());
+            return Mono.<Connection>from(router.create()).contextWrite(ignored -> Context.empty());
         }
 
         @Override
@@ -49,7 +50,7 @@ final class OwnFactories {
         }
     }
 
-    /** A class of its own, so that the JVM loads it only with spring-r2dbc. */
+    /** Isolates the optional dependency on spring-r2dbc. */
     private static final class Spring {
         static ConnectionFactory unshared(ConnectionFactory factory) {
             return factory instanceof TransactionAwareConnectionFactoryProxy sharing
@@ -57,7 +58,7 @@ final class OwnFactories {
                     : factory;
         }
 
-        /** Only a pool or a driver surely ignores the Context. */
+        /** Returns whether the factory may route by the Context. Only pools and drivers are known not to. */
         static boolean mayRoute(ConnectionFactory factory) {
             if (factory instanceof DelegatingConnectionFactory) {
                 return true;

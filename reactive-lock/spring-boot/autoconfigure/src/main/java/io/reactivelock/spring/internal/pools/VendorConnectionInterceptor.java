@@ -15,15 +15,21 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.aop.support.StaticMethodMatcherPointcutAdvisor;
 import org.springframework.util.ClassUtils;
 
-/** Intercepts the methods that return a pool's own connection class, as Druid's do. No fenced connection has that class. */
-record VendorConnections(JdbcPoolFence fence) implements MethodInterceptor {
+/**
+ * Intercepts methods that return a pool's own connection class, as Druid's do. A fenced connection is never an instance
+ * of that class, so under a lock such a call fails or logs a warning.
+ */
+record VendorConnectionInterceptor(JdbcPoolFence fence) implements MethodInterceptor {
 
-    /** A call through {@link DataSource} uses a bridge method, which only a pointcut can tell from the pool's own. */
+    /**
+     * Returns an advisor if the pool needs one. Calls through {@link DataSource} use a bridge method, which only a
+     * pointcut can distinguish from the pool's own method.
+     */
     static List<Advisor> advisors(JdbcPoolFence fence) {
-        if (!returnsSubtype(ClassUtils.getMethod(fence.source().getClass(), "getConnection"))) {
+        if (!returnsSubtype(ClassUtils.getMethod(fence.source.getClass(), "getConnection"))) {
             return List.of();
         }
-        return List.of(new StaticMethodMatcherPointcutAdvisor(new VendorConnections(fence)) {
+        return List.of(new StaticMethodMatcherPointcutAdvisor(new VendorConnectionInterceptor(fence)) {
             @Override
             public boolean matches(Method method, Class<?> target) {
                 return returnsSubtype(method);
@@ -38,8 +44,8 @@ record VendorConnections(JdbcPoolFence fence) implements MethodInterceptor {
     @Override
     public @Nullable Object invoke(MethodInvocation call) throws Throwable {
         Method method = call.getMethod();
-        if (ThreadLeases.fencedBy(fence.source()).isEmpty()) {
-            return AopUtils.invokeJoinpointUsingReflection(fence.source(), method, call.getArguments());
+        if (ThreadLeases.fencedBy(fence.source).isEmpty()) {
+            return AopUtils.invokeJoinpointUsingReflection(fence.source, method, call.getArguments());
         }
         String problem = "Code under a lock borrows a " + method.getReturnType().getSimpleName() + " from the pool '"
                 + fence.name() + "', which cannot be fenced; call getConnection() on a variable of type DataSource";
@@ -48,7 +54,7 @@ record VendorConnections(JdbcPoolFence fence) implements MethodInterceptor {
             fenced.close();
             throw new SQLException(problem);
         }
-        if (fence.access().state() == PoolState.FENCED) { // a method that DataSource lacks
+        if (fence.state() == PoolState.FENCED) { // a method that DataSource lacks
             HiddenPart.logOnce(problem);
         }
         return connection;

@@ -26,31 +26,31 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 import reactor.util.retry.Retry;
 
-/** One thread's wait for a lease, and the advance of its fence. */
-final class LeaseSearch {
-    private static final Duration LONGEST_WAIT_TIME = Duration.ofDays(365);
-    private static final Duration LONGEST_ROUND = LONGEST_WAIT_TIME.minusDays(1);
-    private static final Duration SHORTEST_PAUSE = Duration.ofMillis(20);
-    private static final Duration LONGEST_PAUSE = Duration.ofMillis(500);
+/** Acquires a lease for one blocking call, and advances the fence if the client has a guard. */
+final class LeaseAcquisition {
+    private static final Duration MAX_WAIT_TIME = Duration.ofDays(365);
+    private static final Duration MAX_ROUND = MAX_WAIT_TIME.minusDays(1);
+    private static final Duration MIN_BACKOFF = Duration.ofMillis(20);
+    private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
 
     private final LockClient locks;
     private final @Nullable FencingGuard guard;
     private final Wait wait;
 
-    /** A way to ask for a lease. */
+    /** A strategy for acquiring the lease. */
     @FunctionalInterface
     interface Attempt {
-        Optional<Lease> run(LeaseSearch search, LockRequest request) throws InterruptedException;
+        Optional<Lease> run(LeaseAcquisition acquisition, LockRequest request) throws InterruptedException;
     }
 
-    LeaseSearch(LockClient locks, @Nullable FencingGuard guard, Wait wait) {
+    LeaseAcquisition(LockClient locks, @Nullable FencingGuard guard, Wait wait) {
         this.locks = locks;
         this.guard = guard;
         this.wait = wait;
     }
 
-    /** Acquires again above the fence if the store of the locks has lost its token counter. (D4) */
-    Optional<Lease> find(LockRequest request, Attempt attempt) throws InterruptedException {
+    /** Acquires and advances. Retries with a token above the fence if the lock store has lost its counter. (D4) */
+    Optional<Lease> obtain(LockRequest request, Attempt attempt) throws InterruptedException {
         if (guard == null) {
             return attempt.run(this, request);
         }
@@ -65,7 +65,7 @@ final class LeaseSearch {
                 return lease;
             } catch (StaleTokenException stale) {
                 if (lease.filter(Lease::isReentry).isPresent()) {
-                    throw stale; // a re-entry cannot get another token
+                    throw stale; // a nested call cannot get another token
                 }
                 grant = grant.failed(grant.advanceFailed(stale), next -> next, last -> {
                     throw stale;
@@ -80,15 +80,15 @@ final class LeaseSearch {
         try {
             wait.await(fence.advance(lease.name(), lease.token())
                     .timeout(limit, locks.options().scheduler().orElseGet(Schedulers::parallel))
-                    .retryWhen(Retry.backoff(Long.MAX_VALUE, SHORTEST_PAUSE)
-                            .maxBackoff(LONGEST_PAUSE)
+                    .retryWhen(Retry.backoff(Long.MAX_VALUE, MIN_BACKOFF)
+                            .maxBackoff(MAX_BACKOFF)
                             .filter(e -> e instanceof FencingGuardException failure
                                     && failure.isTransient()
                                     && lease.isValid()
                                     && !wait.isOver()))
                     .onErrorMap(FencingGuardException.class, grant::advanceFailed)
                     .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
-                    // The next try would find this lease still in its way.
+                    // A minimum hold time would block the next attempt.
                     .doOnError(e -> {
                         if (lease instanceof RefusableLease unused) {
                             unused.dropMinimumHold();
@@ -110,8 +110,8 @@ final class LeaseSearch {
         return new FencingGuardException(Kind.TRANSIENT, message, timeout);
     }
 
-    /** Waits for the request's wait time. The thread's leases let the client reject a wait for one of them. */
-    Optional<Lease> inQueue(LockRequest request) throws InterruptedException {
+    /** Waits up to the request's wait time. Passes on the thread's lease, so the client can detect a self-deadlock. */
+    Optional<Lease> withinWaitTime(LockRequest request) throws InterruptedException {
         return receive(
                 locks.acquire(request)
                         .contextWrite(contextWith(Callers.outerLease(request.name())))
@@ -120,13 +120,14 @@ final class LeaseSearch {
     }
 
     /**
-     * Waits until the caller's deadline. That time cannot be the request's wait time, which also limits the replies to
-     * the attempt and to the release: a wait of a millisecond would fail on a free lock. So a single try comes first,
-     * then a wait in the queue, which also outlasts a transient failure. Another try follows the deadline, because only
-     * the store can tell a held lock from its own failure.
+     * Waits until the caller's deadline. The deadline cannot serve as the request's wait time, which is also the
+     * timeout for the store's replies: a wait of one millisecond would fail on a free lock.
+     *
+     * <p>This method therefore tries once, and then waits in the queue, which also survives transient failures. After
+     * the deadline it tries once more, because only a reply distinguishes a held lock from an unavailable store.
      */
     Optional<Lease> untilDeadline(LockRequest request) throws InterruptedException {
-        // A lease that another thread has lent to this one can end during the wait.
+        // A lease propagated from another thread may be released during the wait, so it is no self-deadlock.
         String name = request.name();
         Context own = contextWith(request.isReentrant() ? Callers.outerLease(name) : ThreadLeases.ownNamed(name));
         try {
@@ -152,15 +153,15 @@ final class LeaseSearch {
             }
             Duration remaining = wait.remaining();
             Optional<Lease> lease = receive(
-                    locks.acquire(request.waitTime(LONGEST_WAIT_TIME)).contextWrite(own),
-                    remaining.compareTo(LONGEST_ROUND) < 0 ? remaining : LONGEST_ROUND);
+                    locks.acquire(request.waitTime(MAX_WAIT_TIME)).contextWrite(own),
+                    remaining.compareTo(MAX_ROUND) < 0 ? remaining : MAX_ROUND);
             if (lease.isPresent()) {
                 return lease;
             }
         }
     }
 
-    /** An acquire looks only for a lease of its own lock name, so the thread's other leases cost it nothing. */
+    /** Builds a Context with just the lease of the requested lock, so the thread's other leases add no cost. */
     private static Context contextWith(Optional<Lease> outer) {
         return outer.map(lease -> lease.putInto(KnownTurns.inBranch(Context.empty(), Thread.currentThread())))
                 .orElseGet(Context::empty);
