@@ -6,6 +6,7 @@ import io.reactivelock.spring.internal.PropertyRule;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import java.time.Duration;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;
@@ -42,6 +43,9 @@ record FencingGuardProperties(
         @DefaultValue Map<String, String> enforce) {
     private static final String PREFIX = "reactive-lock.fencing.";
 
+    /** Valid SQL can contain these characters too, so they only add a hint to an error. */
+    private static final Pattern SPEL_SYNTAX = Pattern.compile("[#{+]");
+
     FencingGuardOptions options() {
         FencingGuardOptions options = FencingGuardOptions.defaults();
         // The order matters: each timeout is validated against the other, which may still have its default.
@@ -66,13 +70,14 @@ record FencingGuardProperties(
 
     /** Reports a failure to enforce a table as an invalid value of that table's property. */
     Mono<Void> enforcing(String table, Mono<Void> call) {
+        String expression = enforce.getOrDefault(table, "");
+        String hint = SPEL_SYNTAX.matcher(expression).find()
+                ? "The value is SQL, not SpEL: write 'item:' || id on PostgreSQL, or CONCAT('item:', id) on MySQL and"
+                        + " MariaDB. The error was: "
+                : "";
         return call.onErrorMap(
                 e -> e instanceof IllegalArgumentException || isCausedByTable(e),
-                e -> PropertyRule.broken(
-                        PREFIX + "enforce." + table,
-                        enforce.getOrDefault(table, ""),
-                        String.valueOf(e.getMessage()),
-                        e));
+                e -> PropertyRule.broken(PREFIX + "enforce." + table, expression, hint + e.getMessage(), e));
     }
 
     /** Returns whether the table or its expression caused the error, rather than the schema or the connection. */

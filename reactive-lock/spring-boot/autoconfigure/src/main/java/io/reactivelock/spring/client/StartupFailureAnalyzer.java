@@ -5,15 +5,19 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.SqlDatabase;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import io.reactivelock.spring.internal.redis.RedisDetails;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.NoSuchBeanDefinitionException;
+import org.springframework.boot.context.properties.bind.BindException;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.core.Ordered;
@@ -21,7 +25,7 @@ import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
 /**
- * Analyzer that explains a failed startup: an unsuitable server, a missing schema, or a missing bean of this library.
+ * Analyzer that explains a failed startup: an unsuitable store, a missing schema, or a missing bean of this library.
  * Boot loads it in every application, so it checks for an optional class before it uses that class.
  */
 final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
@@ -65,6 +69,10 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
         if (failure instanceof StartupException known) {
             return known.analysis();
         }
+        if (failure instanceof BindException invalid
+                && invalid.getName().toString().equals("reactive-lock.store")) {
+            return invalidStore(invalid);
+        }
         if (failure instanceof NoSuchBeanDefinitionException missing) {
             return missingBean(missing);
         }
@@ -77,6 +85,25 @@ final class StartupFailureAnalyzer implements FailureAnalyzer, Ordered {
             return SqlSchema.GUARD.analyze(failure);
         }
         return null;
+    }
+
+    /** Boot would only list the valid values, which suggests that no other store is supported. */
+    private @Nullable FailureAnalysis invalidStore(BindException failure) {
+        ConfigurationProperty property = failure.getProperty();
+        if (property == null) {
+            return null;
+        }
+        String value = environment.resolvePlaceholders(property.getValue().toString());
+        String origin = property.getOrigin() == null ? "" : " (from " + property.getOrigin() + ")";
+        return new FailureAnalysis(
+                "Invalid value '" + value + "' for reactive-lock.store" + origin + ". This property selects one of "
+                        + List.of(LockStore.values()).toString().toLowerCase(Locale.ROOT)
+                        + ". The other supported stores are selected by a dependency or a bean.",
+                "To keep the locks in your SQL database, remove this property and add the dependency"
+                        + " io.reactivelock:reactive-lock-postgresql or reactive-lock-mysql (also for MariaDB) with"
+                        + " R2DBC, or reactive-lock-jdbc with JDBC. For any other store, remove this property and"
+                        + " define a LockBackend bean.",
+                failure);
     }
 
     private @Nullable FailureAnalysis missingBean(NoSuchBeanDefinitionException failure) {

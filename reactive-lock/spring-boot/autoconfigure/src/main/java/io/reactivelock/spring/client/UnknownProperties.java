@@ -3,7 +3,9 @@ package io.reactivelock.spring.client;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
@@ -23,6 +25,7 @@ final class UnknownProperties implements ApplicationContextInitializer<Configura
     private static final Logger LOG = Loggers.getLogger(UnknownProperties.class);
     private static final String NAME = "(?:reactive[-.]?lock|management\\.endpoint\\.locks)\\.[^\"]+";
     private static final Pattern OURS = Pattern.compile(NAME);
+    private static final Pattern GROUP = Pattern.compile("\\.[^.]+\\.");
     private static final Pattern ENTRY = Pattern.compile("\"name\": \"(" + NAME + ")\",\\s*\"type\": \"([^\"]+)");
 
     /** The variables of the test servers, such as {@code REACTIVELOCK_POSTGRES}, and Boot's old endpoint switch. */
@@ -40,17 +43,34 @@ final class UnknownProperties implements ApplicationContextInitializer<Configura
                 boolean isVariable = source.getUnderlyingSource() instanceof SystemEnvironmentPropertySource;
                 for (ConfigurationPropertyName name : names) {
                     if (OURS.matcher(name.toString()).matches() && !isKnown(name, isVariable, types)) {
-                        LOG.warn("Reactive Lock ignores the unknown property {}. Check its spelling", name);
+                        warn(name, types.keySet());
                     }
                 }
             }
         }
     }
 
+    /** Suggests the matching properties if the name only lacks its group, such as {@code defaults}. */
+    private static void warn(ConfigurationPropertyName name, Set<String> properties) {
+        String given = withoutSeparators(name.toString());
+        List<String> candidates = properties.stream()
+                .filter(property -> withoutSeparators(GROUP.matcher(property).replaceFirst(".")).equals(given))
+                .sorted()
+                .toList();
+        if (candidates.isEmpty() && UNLISTED.matcher(name.toString()).matches()) {
+            return;
+        }
+        LOG.warn("Reactive Lock ignores the unknown property {}. {}", name,
+            candidates.isEmpty() ? "Check its spelling" : "Did you mean " + String.join(" or ", candidates) + "?");
+    }
+
+    private static String withoutSeparators(String name) {
+        return name.replaceAll("[-.]", "");
+    }
+
     /** An environment variable may have an underscore for a dash, which Boot lists as a dot. */
     private static boolean isKnown(ConfigurationPropertyName name, boolean isVariable, Map<String, String> types) {
-        return UNLISTED.matcher(name.toString()).matches()
-                || types.entrySet().stream()
+        return types.entrySet().stream()
                         .anyMatch(known -> covers(known.getKey(), known.getValue(), name)
                                 || (isVariable && covers(known.getKey().replace('-', '.'), known.getValue(), name)));
     }

@@ -29,6 +29,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
@@ -199,7 +201,21 @@ class FencingGuardBeanTest {
                 .run(context -> {
                     var refusal = find(context.getStartupFailure(), InvalidConfigurationPropertyValueException.class);
                     assertThat(refusal.getName()).isEqualTo("reactive-lock.fencing.enforce.nosuch.stock");
-                    assertThat(refusal.getReason()).contains("nosuch");
+                    assertThat(refusal.getReason()).contains("nosuch").doesNotContain("SpEL");
+                });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"item:#{#id}", "'item:' + id", "'item:' + #id", "item:{id}"})
+    void explainsThatAnEnforcedResourceIsSql(String expression) {
+        runner.withPropertyValues(
+                        "spring.sql.init.mode=always",
+                        "spring.sql.init.schema-locations=classpath:io/reactivelock/spring/client/shop.sql",
+                        "reactive-lock.fencing.initialize-schema=always",
+                        "reactive-lock.fencing.enforce.stock=" + expression)
+                .run(context -> {
+                    var failure = find(context.getStartupFailure(), InvalidConfigurationPropertyValueException.class);
+                    assertThat(failure.getReason()).contains("SQL, not SpEL", "'item:' || id");
                 });
     }
 
