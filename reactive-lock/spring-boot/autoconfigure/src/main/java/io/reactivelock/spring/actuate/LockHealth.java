@@ -18,15 +18,15 @@ import reactor.core.publisher.Mono;
 record LockHealth(
         LockClient locks, @Nullable LockBackend backend, LockActivity activity, ConfigurableListableBeanFactory beans) {
     /** Short, because the caller of the health endpoint waits for the ping. */
-    private static final Duration LIMIT = Duration.ofSeconds(1);
+    private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
 
     /**
      * @param report converts the ping's failure, if any, and the details
      */
     <T> Mono<T> check(BiFunction<@Nullable Throwable, Map<String, Object>, T> report) {
-        // The store of an application that takes no lock does not matter to its health.
+        // An application that takes no locks is healthy even if the lock store is down.
         Mono<Void> ping = Mono.defer(
-                () -> activity.groups().isEmpty() && !LockUse.ofLocks(beans) ? Mono.empty() : locks.ping(LIMIT));
+                () -> activity.groups().isEmpty() && !LockUse.ofLocks(beans) ? Mono.empty() : locks.ping(PING_TIMEOUT));
         return ping.materialize().map(end -> report.apply(end.getThrowable(), details()));
     }
 
@@ -42,7 +42,10 @@ record LockHealth(
         return details;
     }
 
-    /** These details leave the status up, because a restart would not help, and the application may be correct. */
+    /**
+     * Lists the unfenced pools and methods. The status stays UP, because a restart would not help, and the application
+     * may be correct.
+     */
     private static void addUnfenced(PoolReport report, Map<String, Object> details) {
         Map<String, String> pools = new TreeMap<>();
         report.lines().stream()

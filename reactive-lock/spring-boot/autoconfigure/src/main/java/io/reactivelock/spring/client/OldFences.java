@@ -15,8 +15,8 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /**
- * The old fences in the application's own databases: those of its SQL guards, or of its primary router's targets.
- * Another pool may lead to the database of a service that holds its locks for longer, so it is left alone.
+ * Deletes old fences in the application's own databases: those of its SQL guards, or the targets of its primary routing
+ * pool. Other pools are skipped, because their database may belong to a service that holds its locks for longer.
  */
 record OldFences(ConfigurableListableBeanFactory beans, Duration age) {
     private static final boolean HAS_JDBC = OptionalClasses.has("io.reactivelock.fencing.jdbc.JdbcFencingGuard");
@@ -47,9 +47,9 @@ record OldFences(ConfigurableListableBeanFactory beans, Duration age) {
                 .mapNotNull(beans::getSingleton)
                 .ofType(FencingGuard.class);
         if (HAS_JDBC) {
-            guards = guards.concatWith(
-                    Mono.justOrEmpty(beans.getBeanProvider(GuardOfPool.class).getIfAvailable())
-                            .mapNotNull(GuardOfPool::guard));
+            guards = guards.concatWith(Mono.justOrEmpty(
+                            beans.getBeanProvider(PrimaryJdbcGuard.class).getIfAvailable())
+                    .mapNotNull(PrimaryJdbcGuard::guard));
         }
         if (HAS_R2DBC) {
             guards = guards.concatWith(

@@ -54,14 +54,17 @@ final class UnknownProperties implements ApplicationContextInitializer<Configura
     private static void warn(ConfigurationPropertyName name, Set<String> properties) {
         String given = withoutSeparators(name.toString());
         List<String> candidates = properties.stream()
-                .filter(property -> withoutSeparators(GROUP.matcher(property).replaceFirst(".")).equals(given))
+                .filter(property -> withoutSeparators(GROUP.matcher(property).replaceFirst("."))
+                        .equals(given))
                 .sorted()
                 .toList();
         if (candidates.isEmpty() && UNLISTED.matcher(name.toString()).matches()) {
             return;
         }
-        LOG.warn("Reactive Lock ignores the unknown property {}. {}", name,
-            candidates.isEmpty() ? "Check its spelling" : "Did you mean " + String.join(" or ", candidates) + "?");
+        LOG.warn(
+                "Reactive Lock ignores the unknown property {}. {}",
+                name,
+                candidates.isEmpty() ? "Check its spelling" : "Did you mean " + String.join(" or ", candidates) + "?");
     }
 
     private static String withoutSeparators(String name) {
@@ -71,8 +74,8 @@ final class UnknownProperties implements ApplicationContextInitializer<Configura
     /** An environment variable may have an underscore for a dash, which Boot lists as a dot. */
     private static boolean isKnown(ConfigurationPropertyName name, boolean isVariable, Map<String, String> types) {
         return types.entrySet().stream()
-                        .anyMatch(known -> covers(known.getKey(), known.getValue(), name)
-                                || (isVariable && covers(known.getKey().replace('-', '.'), known.getValue(), name)));
+                .anyMatch(known -> covers(known.getKey(), known.getValue(), name)
+                        || (isVariable && covers(known.getKey().replace('-', '.'), known.getValue(), name)));
     }
 
     /** Returns whether the name is the property, or an element of it if it is a collection or a map. */

@@ -11,7 +11,7 @@ import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.dao.DataAccessException;
 
-/** The mappings for the exceptions whose classes the application has. */
+/** Registers the problem mappings for the exception types that are on the class path. */
 @Configuration(proxyBeanMethods = false)
 final class ProblemFamilies {
     @Bean

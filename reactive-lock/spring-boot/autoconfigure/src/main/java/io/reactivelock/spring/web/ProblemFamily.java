@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 /** Mapping for one family of exceptions. Each family is a bean, which exists only if its classes do. */
 @FunctionalInterface
 interface ProblemFamily {
-    /** Ends the search in a chain of causes that has a cycle. */
-    int MOST_CAUSES = 32;
+    /** Limits the search, because a chain of causes can have a cycle. */
+    int MAX_CAUSES = 32;
 
     /** Returns the problem, or null if the exception belongs to another family. */
     @Nullable
@@ -20,7 +20,7 @@ interface ProblemFamily {
     /** Also finds a guard's exception in the {@code SQLException} that frameworks have wrapped again. */
     static @Nullable LockProblem find(List<ProblemFamily> families, Throwable failure) {
         Stream<Throwable> ofJdbc = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(MOST_CAUSES)
+                .limit(MAX_CAUSES)
                 .filter(SQLException.class::isInstance)
                 .flatMap(sql -> Stream.ofNullable(sql.getCause()));
         return Stream.concat(Stream.of(failure), ofJdbc)

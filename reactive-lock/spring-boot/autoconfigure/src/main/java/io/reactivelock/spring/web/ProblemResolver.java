@@ -45,8 +45,8 @@ final class ProblemResolver implements HandlerExceptionResolver, Ordered, WebMvc
     }
 
     /**
-     * Lets lock and guard exceptions bypass Spring's default resolver. That resolver takes any {@code EOFException} or
-     * "broken pipe" among the causes for a disconnected HTTP client, and leaves the status at 200, even if the broken
+     * Lets lock and guard exceptions bypass Spring's default resolver. That resolver treats any {@code EOFException} or
+     * "broken pipe" among the causes as a disconnected HTTP client, and leaves the status at 200, even if the broken
      * connection led to the lock store or the database.
      */
     @Override

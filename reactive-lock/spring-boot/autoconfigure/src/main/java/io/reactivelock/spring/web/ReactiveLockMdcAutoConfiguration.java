@@ -64,7 +64,7 @@ public final class ReactiveLockMdcAutoConfiguration {
             return key;
         }
 
-        /** Takes a key that no other accessor has. Before 1.2.1, the registry removes only by a key that is a text. */
+        /** Switches to a unique key. Before context-propagation 1.2.1, only a string key can be removed. */
         String retire() {
             String unique = UUID.randomUUID().toString();
             key = unique;

@@ -1,4 +1,4 @@
-/** Problem details for Spring WebFlux, and MDC entries for work under a lock. */
+/** Problem details for WebFlux and Spring MVC, and MDC entries for work under a lock. */
 @NullMarked
 package io.reactivelock.spring.web;
 

@@ -50,7 +50,7 @@ class JdbcGuardConditionsTest {
                         hasJdbcLocks ? getClass().getClassLoader() : new FilteredClassLoader(JdbcLockBackend.class))
                 .withPropertyValues("reactive-lock.redis.url=redis://127.0.0.1:" + Ports.free())
                 .run(context -> {
-                    assertThat(context).hasSingleBean(GuardOfPool.class);
+                    assertThat(context).hasSingleBean(PrimaryJdbcGuard.class);
                     assertThat(context).getBean(LockBackend.class).isInstanceOf(RedisLockBackend.class);
                 });
     }

@@ -16,8 +16,8 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /** Holds the guard of the primary {@link DataSource}. An unsupported database, such as H2 in a test, has no guard. */
-final class GuardOfPool {
-    private static final Logger LOG = Loggers.getLogger(GuardOfPool.class);
+final class PrimaryJdbcGuard {
+    private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.GuardOfPool");
 
     private final @Nullable DataSource bean;
     private final @Nullable JdbcFencingGuard guard;
@@ -25,19 +25,19 @@ final class GuardOfPool {
     private volatile @Nullable StartupException unavailableReason;
     private volatile boolean hasDefaultRoute = true;
 
-    private GuardOfPool(@Nullable DataSource bean, @Nullable JdbcFencingGuard guard, @Nullable PoolFence fence) {
+    private PrimaryJdbcGuard(@Nullable DataSource bean, @Nullable JdbcFencingGuard guard, @Nullable PoolFence fence) {
         this.bean = bean;
         this.guard = guard;
         this.fence = fence;
     }
 
     /** Makes Spring create the primary bean, and returns the guard of its database. */
-    static GuardOfPool of(DataSourcePostProcessor sources) {
+    static PrimaryJdbcGuard of(DataSourcePostProcessor sources) {
         DataSourcePostProcessor.Main main = sources.main().orElse(null);
         if (main != null) {
-            return new GuardOfPool(main.bean(), main.guard(), main.fence());
+            return new PrimaryJdbcGuard(main.bean(), main.guard(), main.fence());
         }
-        GuardOfPool none = new GuardOfPool(null, null, null);
+        PrimaryJdbcGuard none = new PrimaryJdbcGuard(null, null, null);
         none.unavailableReason = new StartupException(
                 "None of the DataSource beans " + sources.names() + " is primary, so the guard has no database.",
                 "Mark the DataSource that your locked code writes to as @Primary.");
