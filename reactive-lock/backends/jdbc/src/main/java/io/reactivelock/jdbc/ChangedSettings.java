@@ -36,7 +36,7 @@ final class ChangedSettings {
         ChangedSettings settings = new ChangedSettings(connection);
         connection.setNetworkTimeout(Runnable::run, (int) networkTimeout.toMillis());
         if (isPooled) {
-            PoolSetUp.endOpenTransaction(connection); // turning auto-commit on would commit another borrower's writes
+            PoolSetUp.endOpenTransaction(connection);
         }
         connection.setAutoCommit(true);
         if (database == Database.MYSQL && isPooled) {

@@ -76,12 +76,11 @@ abstract class PoolsContract {
         }
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void neitherCommitsNorJoinsTheTransactionOfAnEarlierBorrower(boolean autoCommit) throws SQLException {
-        String table = "left_open_" + autoCommit;
+    @Test
+    void neitherCommitsNorJoinsTheTransactionOfAnEarlierBorrower() throws SQLException {
+        String table = "left_open";
         store.query("CREATE TABLE " + table + " (n int)");
-        List<Connection> sessions = sessionsAfter(autoCommit, "BEGIN", "INSERT INTO " + table + " VALUES (1)");
+        List<Connection> sessions = sessionsAfter(true, "BEGIN", "INSERT INTO " + table + " VALUES (1)");
         try (StubbornPool pool = new StubbornPool(sessions)) {
             LockClient locks = LockClient.create(store.backend(pool.dataSource()));
 
@@ -95,9 +94,10 @@ abstract class PoolsContract {
         }
     }
 
-    @Test
-    void keepsTheSettingsThatAPoolHasNotCommitted() throws SQLException {
-        List<Connection> sessions = sessionsAfter(false, setUp);
+    @ParameterizedTest
+    @ValueSource(strings = {"SELECT 1", "CREATE TEMPORARY TABLE scratch (n int)"})
+    void keepsTheSettingsThatAPoolHasNotCommitted(String furtherInitSql) throws SQLException {
+        List<Connection> sessions = sessionsAfter(false, setUp, furtherInitSql);
         try (StubbornPool pool = new StubbornPool(sessions)) {
             String before = ask(sessions.get(1));
 

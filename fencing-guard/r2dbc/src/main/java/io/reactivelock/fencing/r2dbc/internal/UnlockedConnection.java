@@ -105,7 +105,9 @@ final class UnlockedConnection implements InvocationHandler {
 
     private static RuntimeException released() {
         return new R2dbcNonTransientResourceException(
-                "The connection has returned to its pool, because it was closed or its request was cancelled");
+                "The connection has returned to its pool, because it was closed or its request was cancelled, and"
+                        + " any open transaction was rolled back. An operator such as next() also cancels the request, so pass"
+                        + " Mono.from(factory.create()) directly to usingWhen");
     }
 
     private Mono<Void> begin(Mono<Void> request) {

@@ -79,20 +79,24 @@ public final class PoolSetUp {
     }
 
     /**
-     * Ends any transaction that is open on a connection that the lock backend has just borrowed. On PostgreSQL, one
-     * without writes is committed, because it may have set the schema. Any other is rolled back with a warning.
+     * Ends an open transaction on a connection that the lock backend has just borrowed. In manual-commit mode it is
+     * committed, as by any other borrower, because a rollback could undo the pool's init SQL and so move the locks to
+     * another schema. In auto-commit mode it is rolled back if it may have written.
      */
     public static void endOpenTransaction(Connection connection) throws SQLException {
         Connection physical = JdbcConnections.unwrapPhysical(connection);
-        if (!JdbcDrivers.hasOpenTransaction(connection, physical)) {
-            return;
-        }
-        boolean commits = JdbcDrivers.isInPostgresTransaction(physical) && !mayHaveWritten(connection);
-        if (!commits) {
-            ForeignTransactions.warnOfRollback();
-        }
-        try (Statement end = connection.createStatement()) {
-            end.execute(commits ? "COMMIT" : "ROLLBACK");
+        if (JdbcDrivers.hasOpenTransaction(connection, physical)) {
+            boolean mayHaveWritten = !JdbcDrivers.isInPostgresTransaction(physical) || mayHaveWritten(connection);
+            boolean rollsBack = mayHaveWritten && connection.getAutoCommit();
+            if (rollsBack) {
+                ForeignTransactions.warnOfRollback();
+            } else if (mayHaveWritten) {
+                HiddenPart.logOnce("The pool handed out a connection with an open transaction, which the lock store"
+                        + " commits. Let the pool commit its init SQL, and roll back returned connections");
+            }
+            try (Statement end = connection.createStatement()) {
+                end.execute(rollsBack ? "ROLLBACK" : "COMMIT");
+            }
         }
     }
 
