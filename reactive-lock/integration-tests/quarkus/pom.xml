@@ -13,6 +13,8 @@
     <module>servers</module>
     <module>manual</module>
     <module>reactive</module>
+    <module>orm</module>
+    <module>variants</module>
   </modules>
 
   <properties>

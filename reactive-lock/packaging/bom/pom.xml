@@ -252,6 +252,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>reactive-lock-quarkus</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>reactive-lock-requires-lettuce</artifactId>
         <version>${project.version}</version>
       </dependency>

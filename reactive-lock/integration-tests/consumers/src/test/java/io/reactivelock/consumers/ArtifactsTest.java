@@ -28,6 +28,7 @@ class ArtifactsTest {
             "reactive-lock-sql",
             "fencing-guard-protocol",
             "fencing-guard-mutiny",
+            "reactive-lock-quarkus",
             "reactive-lock-spring-boot-autoconfigure",
             "reactive-lock-spring-boot-starter",
             "reactive-lock-spring-boot-starter-jdbc",

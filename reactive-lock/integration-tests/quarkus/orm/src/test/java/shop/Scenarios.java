@@ -1,0 +1,86 @@
+package shop;
+
+import io.quarkus.scheduler.Scheduled;
+import io.reactivelock.Lease;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.quarkus.Locked;
+import jakarta.inject.Inject;
+import jakarta.transaction.Transactional;
+import jakarta.transaction.Transactional.TxType;
+import jakarta.ws.rs.POST;
+import jakarta.ws.rs.Path;
+import java.util.UUID;
+
+/** The locked methods that {@link ShopTest} needs beside the shop's own. */
+@Path("/scenarios")
+public class Scenarios {
+    @Inject
+    Shop shop;
+
+    @Inject
+    JdbcFencingGuard guard;
+
+    @Locked("item:{sku}")
+    @Transactional
+    void inTransaction(String sku, Runnable work) {
+        work.run();
+    }
+
+    @Locked("item:{sku}")
+    @Transactional(TxType.REQUIRES_NEW)
+    void inNewTransaction(String sku, Runnable work) {
+        work.run();
+    }
+
+    @Locked("item:{sku}")
+    @Transactional(TxType.NEVER)
+    void withoutTransaction(String sku, Runnable work) {
+        work.run();
+    }
+
+    @Locked({"item:{first}", "item:{second}"})
+    @Transactional
+    void underTwoLocks(String first, String second, Runnable work) {
+        work.run();
+    }
+
+    @Locked(value = "item:{sku}", fenced = false)
+    @Transactional
+    void unfenced(String sku, Runnable work) {
+        work.run();
+    }
+
+    @POST
+    @Path("/impatient/{sku}")
+    @Locked(value = "item:{sku}", waitTime = "100ms")
+    @Transactional
+    public int sellImpatiently(String sku) {
+        return shop.sell(sku);
+    }
+
+    @POST
+    @Path("/stale/{sku}")
+    @Locked("item:{sku}")
+    @Transactional
+    public int sellWhileStale(String sku) {
+        overtake(sku);
+        return shop.sell(sku);
+    }
+
+    /** Raises the fence as the next holder would, while this thread believes that it still has the lock. */
+    void overtake(String sku) {
+        Lease lease = HeldLock.current("item:" + sku).orElseThrow();
+        guard.fenceOff(lease.name(), lease.token().value() + 1).block();
+    }
+
+    /** The first trigger comes at startup. */
+    @Scheduled(every = "${shop.restock:P365D}")
+    @Locked(value = "job:restock", oncePerPeriod = true)
+    @Transactional
+    void restock() {
+        Item item = new Item();
+        item.sku = "restocked-" + UUID.randomUUID();
+        item.persist();
+    }
+}

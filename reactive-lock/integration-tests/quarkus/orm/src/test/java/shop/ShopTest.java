@@ -1,0 +1,245 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.quarkus.narayana.jta.QuarkusTransaction;
+import io.quarkus.test.TestTransaction;
+import io.quarkus.test.common.QuarkusTestResource;
+import io.quarkus.test.common.http.TestHTTPResource;
+import io.quarkus.test.junit.QuarkusTest;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.quarkustests.ShopServers;
+import io.reactivelock.recipes.JobRun;
+import io.reactivelock.recipes.LockedJob;
+import jakarta.inject.Inject;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import reactor.core.publisher.Mono;
+
+@QuarkusTest
+@QuarkusTestResource(ShopServers.class)
+class ShopTest {
+    private static final Duration PATIENCE = Duration.ofMinutes(2);
+    private static final HttpClient HTTP =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    @TestHTTPResource
+    URI root;
+
+    @Inject
+    Shop shop;
+
+    @Inject
+    Scenarios scenarios;
+
+    @Inject
+    LockClient locks;
+
+    private String sku;
+    private String other;
+
+    @BeforeEach
+    void createItems() {
+        sku = newItem();
+        other = newItem();
+    }
+
+    @Test
+    void storesEverySaleOfABurstThatExceedsThePool() {
+        var sales = IntStream.range(0, 24)
+                .mapToObj(i -> send("POST", "/sell/" + (i % 2 == 0 ? sku : other)))
+                .toList();
+
+        assertThat(sales).extracting(sale -> sale.join().statusCode()).containsOnly(200);
+        assertThat(List.of(sold(sku), sold(other))).containsExactly(12, 12);
+    }
+
+    @Test
+    void rejectsAStaleHolderWith409() {
+        HttpResponse<String> response = send("POST", "/scenarios/stale/" + sku).join();
+
+        assertThat(response.statusCode()).isEqualTo(409);
+        assertThat(response.body()).contains("urn:reactive-lock:stale", "/scenarios/stale/");
+        assertThat(response.headers().firstValue("Retry-After")).isEmpty();
+        assertThat(shop.sell(sku)).isEqualTo(1);
+    }
+
+    @Test
+    void aStaleHolderCommitsWithoutFencing() { // the control
+        scenarios.unfenced(sku, () -> {
+            scenarios.overtake(sku);
+            write(sku);
+        });
+
+        assertThat(sold(sku)).isEqualTo(1);
+    }
+
+    @Test
+    void answersABusyLockWith503() {
+        HttpResponse<String> response = BlockingLockClient.create(locks)
+                .withLock(request("item:" + sku), lease -> send("POST", "/scenarios/impatient/" + sku).join());
+
+        assertThat(response.statusCode()).isEqualTo(503);
+        assertThat(response.body()).contains("urn:reactive-lock:busy");
+        assertThat(response.headers().firstValue("Content-Type").orElseThrow()).startsWith("application/problem+json");
+        assertThat(response.headers().firstValue("Retry-After")).contains("2");
+    }
+
+    @Test
+    void checksEachOfTwoLocks() {
+        for (String lost : List.of(sku, other)) {
+            Runnable work = () -> {
+                write(sku);
+                scenarios.overtake(lost);
+            };
+            assertThatThrownBy(() -> scenarios.underTwoLocks(sku, other, work)).isInstanceOf(StaleTokenException.class);
+        }
+
+        assertThat(sold(sku)).isZero();
+    }
+
+    @Test
+    void nestedCallsJoinTheTransaction() {
+        scenarios.underTwoLocks(sku, other, () -> List.of(sku, other, sku).forEach(shop::sell));
+
+        assertThat(List.of(sold(sku), sold(other))).containsExactly(2, 1);
+    }
+
+    @Test
+    void nestedCallsCommitTheirOwnTransactions() {
+        scenarios.withoutTransaction(sku, () -> List.of(sku, other, sku).forEach(shop::sell));
+        scenarios.inTransaction(sku, () -> {
+            scenarios.inNewTransaction(sku, () -> shop.sell(sku));
+            scenarios.inNewTransaction(other, () -> shop.sell(other));
+            shop.sell(sku);
+        });
+
+        assertThat(List.of(sold(sku), sold(other))).containsExactly(4, 2);
+    }
+
+    @Test
+    void checksTheOuterLockInANewTransaction() {
+        Runnable work = () -> {
+            scenarios.overtake(sku);
+            scenarios.inNewTransaction(other, () -> write(other));
+        };
+
+        assertThatThrownBy(() -> scenarios.inTransaction(sku, work)).isInstanceOf(StaleTokenException.class);
+        assertThat(sold(other)).isZero();
+    }
+
+    @Test
+    void checksEachTransactionThatAMethodBegins() {
+        Runnable work = () -> {
+            QuarkusTransaction.requiringNew().run(() -> write(sku));
+            scenarios.overtake(sku);
+            QuarkusTransaction.requiringNew().run(() -> write(sku));
+        };
+
+        assertThatThrownBy(() -> scenarios.withoutTransaction(sku, work)).isInstanceOf(StaleTokenException.class);
+        assertThat(sold(sku)).isEqualTo(1);
+    }
+
+    @Test
+    void rejectsATransactionThatTheLockDoesNotProtect() {
+        Runnable sale = () -> shop.sell(sku);
+        String advice = "put the same @Locked on the method that begins the transaction";
+
+        assertThatThrownBy(() -> QuarkusTransaction.requiringNew().run(sale)).hasMessageContaining(advice);
+        assertThatThrownBy(() -> scenarios.inTransaction(other, sale)).hasMessageContaining(advice);
+        assertThatThrownBy(() -> scenarios.unfenced(sku, sale)).hasMessageContaining(advice);
+    }
+
+    @Test
+    void leavesAHandWrittenLockWithoutAGuardAlone() {
+        BlockingLockClient.create(locks)
+                .runWithLock(request("own:" + sku), lease -> QuarkusTransaction.requiringNew().run(() -> write(sku)));
+
+        assertThat(sold(sku)).isEqualTo(1);
+    }
+
+    @Test
+    @TestTransaction
+    void joinsTheTransactionOfATest() {
+        assertThat(shop.sell(sku)).isEqualTo(1);
+        assertThat(shop.sell(sku)).isEqualTo(2);
+        assertThat(sold(sku)).isZero();
+    }
+
+    @Test
+    void runsAJobOncePerPeriod() {
+        assertThat(awaitSuccess("job:restock").instance()).startsWith("shop on ");
+
+        scenarios.restock();
+
+        assertThat(Item.count("sku like 'restocked-%'")).isEqualTo(1);
+        assertThat(send("GET", "/q/metrics").join().body())
+                .containsPattern("reactive_lock_job_runs_total.*job:restock.*succeeded.* 1.0")
+                .containsPattern("reactive_lock_job_runs_total.*job:restock.*skipped.* 1.0");
+    }
+
+    @Test
+    void runsTheFenceCleanupAtStartup() {
+        assertThat(awaitSuccess("reactive-lock:fence-cleanup:shop").instance()).startsWith("shop on ");
+    }
+
+    @Test
+    void reportsReadinessAndMeters() {
+        shop.sell(sku);
+
+        assertThat(send("GET", "/q/metrics").join().body())
+                .containsPattern("reactive_lock_acquire_seconds_count.*\"item\"")
+                .contains("fencing_guard_advance_seconds_count");
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(send("GET", "/q/health/ready").join().body())
+                        .containsPattern("\"reactiveLock\",\\s*\"status\": \"UP\""));
+    }
+
+    private JobRun awaitSuccess(String name) {
+        Mono<JobRun> lastRun = LockedJob.create(locks, request(name), "test").lastRun();
+        return await().atMost(PATIENCE)
+                .until(lastRun::block, run -> run != null && run.outcome() == JobRun.Outcome.SUCCEEDED);
+    }
+
+    private CompletableFuture<HttpResponse<String>> send(String method, String path) {
+        HttpRequest request = HttpRequest.newBuilder(root.resolve(path))
+                .method(method, HttpRequest.BodyPublishers.noBody())
+                .timeout(PATIENCE)
+                .build();
+        return HTTP.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private static LockRequest request(String name) {
+        return LockRequest.of(name).waitTime(PATIENCE);
+    }
+
+    private static String newItem() {
+        Item item = new Item();
+        item.sku = UUID.randomUUID().toString();
+        QuarkusTransaction.requiringNew().run(item::persist);
+        return item.sku;
+    }
+
+    /** Sends the statement at once, whereas a sale is written by the final flush. */
+    private static void write(String sku) {
+        Item.update("sold = sold + 1 where sku = ?1", sku);
+    }
+
+    private static int sold(String sku) {
+        return QuarkusTransaction.requiringNew().call(() -> Item.<Item>findById(sku).sold);
+    }
+}

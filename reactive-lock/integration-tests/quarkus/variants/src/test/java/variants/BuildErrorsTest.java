@@ -1,0 +1,55 @@
+package variants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import io.quarkus.test.QuarkusUnitTest;
+import io.reactivelock.quarkus.Locked;
+import io.smallrye.mutiny.Uni;
+import jakarta.inject.Singleton;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class BuildErrorsTest {
+    @RegisterExtension
+    static final QuarkusUnitTest APPLICATION = Applications.with()
+            .assertException(error -> assertThat(error)
+                    .hasStackTraceContaining("Mistakes.unfenced: a blocking method is fenced only on a JDBC datasource")
+                    .hasStackTraceContaining("Mistakes.reactive: a Uni is fenced only with Hibernate Reactive")
+                    .hasStackTraceContaining("Base.inherited: {id} names none of the parameters [sku]")
+                    .hasStackTraceContaining("Api.declared: the method must belong to a class")
+                    .hasStackTraceContaining("WholeClass: only methods can be locked"));
+
+    interface Api {
+        @Locked(value = "a", fenced = false)
+        void declared();
+    }
+
+    static class Base {
+        @Locked(value = "item:{id}", fenced = false)
+        void inherited(String sku) {}
+    }
+
+    @Singleton
+    static class Mistakes extends Base implements Api {
+        @Locked("a")
+        void unfenced() {}
+
+        @Locked("a")
+        Uni<Void> reactive() {
+            return Uni.createFrom().voidItem();
+        }
+
+        @Override
+        public void declared() {}
+    }
+
+    @Singleton
+    @Locked("a")
+    static class WholeClass {}
+
+    @Test
+    void reportsAllMistakesInOneBuild() {
+        fail("The build should have failed");
+    }
+}

@@ -1,0 +1,140 @@
+package variants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.quarkus.test.QuarkusUnitTest;
+import io.quarkus.test.common.QuarkusTestResource;
+import io.reactivelock.Lease;
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.quarkus.Locked;
+import jakarta.annotation.Priority;
+import jakarta.enterprise.event.Observes;
+import jakarta.enterprise.event.Startup;
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+import jakarta.transaction.Transactional;
+import jakarta.transaction.Transactional.TxType;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.concurrent.Callable;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Keeps the locks and the data in one database, without Redis or Hibernate. */
+@QuarkusTestResource(value = DatabaseOnly.class, restrictToAnnotatedClass = true)
+class JdbcOnlyTest {
+    @RegisterExtension
+    static final QuarkusUnitTest APPLICATION = Applications.with("agroal", "jdbc-postgresql")
+            .overrideConfigKey("reactive-lock.fencing.cleanup-age", "1h")
+            .assertLogRecords(logs -> assertThat(Applications.text(logs))
+                    .contains("Ledger.autoCommit returned without committing a JTA transaction"));
+
+    @Singleton
+    static class Ledger {
+        @Locked("ledger:{id}")
+        @Transactional
+        Object transaction(int id, Callable<?> work) throws Exception {
+            return work.call();
+        }
+
+        @Locked(value = "ledger:brief", maxHold = "5s")
+        @Transactional
+        Object brief(Callable<?> work) throws Exception {
+            return work.call();
+        }
+
+        @Locked("ledger:all")
+        @Transactional(TxType.NEVER)
+        Object autoCommit(Callable<?> work) throws Exception {
+            return work.call();
+        }
+
+        /** Stands for a migration and an earlier run, so it precedes the library's startup. */
+        void migrate(@Observes @Priority(-100) Startup event, DataSource pool, JdbcFencingGuard guard)
+                throws SQLException {
+            guard.createSchema();
+            guard.fenceOff("old", 1).then(guard.fenceOff("young", 2)).block();
+            try (Connection connection = pool.getConnection();
+                    Statement sql = connection.createStatement()) {
+                sql.execute("UPDATE fencing_guard SET advanced_at = now() - interval '2 hours' WHERE resource = 'old'");
+                sql.execute("CREATE TABLE entry (id int)");
+            }
+        }
+    }
+
+    @Inject
+    Ledger ledger;
+
+    @Inject
+    DataSource pool;
+
+    @Inject
+    JdbcFencingGuard guard;
+
+    @Test
+    void commitsOnlyForTheCurrentHolder() throws Exception {
+        Callable<?> stale = () -> {
+            Lease lease = HeldLock.current().orElseThrow();
+            guard.fenceOff(lease.name(), lease.token().value() + 1).block();
+            return insert(1);
+        };
+
+        assertThatThrownBy(() -> ledger.transaction(1, stale)).isInstanceOf(StaleTokenException.class);
+        ledger.transaction(1, () -> insert(1));
+
+        assertThat(count(1)).isEqualTo("1");
+    }
+
+    @Test
+    void rollsBackWorkThatIgnoresALostLease() throws SQLException {
+        Callable<?> slow = () -> {
+            insert(2);
+            return HeldLock.current().orElseThrow().lost().toFuture().join();
+        };
+
+        assertThatThrownBy(() -> ledger.brief(slow)).isInstanceOf(LeaseLostException.class);
+        assertThat(count(2)).isEqualTo("0");
+    }
+
+    @Test
+    void commitsAndRethrowsACheckedException() throws SQLException {
+        IOException failure = new IOException("declined");
+        Callable<?> failing = () -> {
+            insert(3);
+            throw failure;
+        };
+
+        assertThatThrownBy(() -> ledger.transaction(3, failing)).isSameAs(failure);
+        assertThat(count(3)).isEqualTo("1");
+    }
+
+    @Test
+    void onlyWarnsOfAnAutoCommitStatement() throws Exception {
+        ledger.autoCommit(() -> insert(4));
+
+        assertThat(count(4)).isEqualTo("1");
+    }
+
+    @Test
+    void deletesOldFences() {
+        await().atMost(Applications.PATIENCE).until(() -> guard.highestToken("old").blockOptional().isEmpty());
+
+        assertThat(guard.highestToken("young").blockOptional()).isPresent();
+    }
+
+    private String insert(int id) throws SQLException {
+        return Applications.query(pool, "INSERT INTO entry VALUES (" + id + ") RETURNING id");
+    }
+
+    private String count(int id) throws SQLException {
+        return Applications.query(pool, "SELECT count(*) FROM entry WHERE id = " + id);
+    }
+}

@@ -1,0 +1,29 @@
+package variants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quarkus.test.QuarkusUnitTest;
+import jakarta.inject.Inject;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class OuterRetryTest {
+    @RegisterExtension
+    static final QuarkusUnitTest APPLICATION = Applications.with(List.of(Flaky.class), "smallrye-fault-tolerance")
+            .overrideConfigKey("mp.fault.tolerance.interceptor.priority", "180")
+            .assertLogRecords(logs -> assertThat(Applications.text(logs)).doesNotContain("@Retry"));
+
+    @Inject
+    Flaky flaky;
+
+    @Test
+    void acquiresTheLockForEachAttemptWithTheAdvisedPriority() {
+        List<Long> tokens = new ArrayList<>();
+
+        flaky.run(tokens);
+
+        assertThat(tokens).hasSize(2).doesNotHaveDuplicates();
+    }
+}

@@ -1,0 +1,68 @@
+package variants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.quarkus.test.QuarkusUnitTest;
+import io.quarkus.test.common.QuarkusTestResource;
+import io.quarkus.test.common.QuarkusTestResourceLifecycleManager;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.testservers.RedisServer;
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+import java.util.Map;
+import org.eclipse.microprofile.health.HealthCheck;
+import org.eclipse.microprofile.health.HealthCheckResponse;
+import org.eclipse.microprofile.health.Readiness;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+@QuarkusTestResource(value = RedisOutageTest.Redis.class, restrictToAnnotatedClass = true)
+class RedisOutageTest {
+    @RegisterExtension
+    static final QuarkusUnitTest APPLICATION = Applications.with("smallrye-health", "redis-client")
+            .overrideConfigKey("quarkus.redis.health.enabled", "false");
+
+    /** Configures only Quarkus's own Redis client. */
+    public static class Redis implements QuarkusTestResourceLifecycleManager {
+        private RedisServer server;
+
+        @Override
+        public Map<String, String> start() {
+            server = RedisServer.start();
+            return Map.of("quarkus.redis.hosts", server.uri());
+        }
+
+        @Override
+        public void inject(TestInjector injector) {
+            injector.injectIntoFields((Runnable) server::kill, new TestInjector.MatchesType(Runnable.class));
+        }
+
+        @Override
+        public void stop() {
+            server.close();
+        }
+    }
+
+    @Singleton
+    static class Shop {
+        @Locked(value = "a", fenced = false)
+        void sell() {}
+    }
+
+    @Inject
+    @Readiness
+    HealthCheck readiness;
+
+    Runnable killRedis;
+
+    @Test
+    void readinessFollowsTheRedisOfTheApplication() {
+        await().atMost(Applications.PATIENCE)
+                .until(() -> readiness.call().getStatus() == HealthCheckResponse.Status.UP);
+
+        killRedis.run();
+
+        assertThat(readiness.call().getStatus()).isEqualTo(HealthCheckResponse.Status.DOWN);
+    }
+}

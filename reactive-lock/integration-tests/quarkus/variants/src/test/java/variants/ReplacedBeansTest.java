@@ -1,0 +1,90 @@
+package variants;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.quarkus.test.QuarkusUnitTest;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockObserver;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import jakarta.enterprise.context.ApplicationScoped;
+import jakarta.enterprise.inject.Produces;
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+class ReplacedBeansTest {
+    @RegisterExtension
+    static final QuarkusUnitTest APPLICATION = Applications.with()
+            .overrideConfigKey("reactive-lock.lease-time", "5s")
+            .assertLogRecords(
+                    logs -> assertThat(Applications.text(logs)).contains("reactive-lock.lease-time has no effect"));
+
+    static class Producers {
+        @Produces
+        @Singleton
+        InMemoryLockBackend backend() {
+            return InMemoryLockBackend.create();
+        }
+
+        @Produces
+        LockClientOptions options() {
+            return LockClientOptions.defaults().maxWaiters(7);
+        }
+    }
+
+    @Singleton
+    static class Releases implements LockObserver {
+        final List<String> names = new CopyOnWriteArrayList<>();
+
+        @Override
+        public void leaseReleased(Lease lease, Duration held) {
+            names.add(lease.name());
+        }
+    }
+
+    @ApplicationScoped
+    static class Shop {
+        @Inject
+        InMemoryLockBackend backend;
+
+        @Locked(value = "item:{sku}", fenced = false)
+        boolean isLocked(String sku) {
+            return backend.heldBy("item:" + sku).isPresent();
+        }
+    }
+
+    static class NoBean {
+        @Locked("a")
+        static void sell() {}
+    }
+
+    @Inject
+    Shop shop;
+
+    @Inject
+    Releases releases;
+
+    @Inject
+    LockClient locks;
+
+    @Test
+    void usesTheBackendOptionsAndObserversOfTheApplication() {
+        assertThat(shop.isLocked("pear")).isTrue();
+        assertThat(locks.options().maxWaiters()).isEqualTo(7);
+        await().atMost(Applications.PATIENCE).until(() -> releases.names.contains("item:pear"));
+    }
+
+    @Test
+    void rejectsAMethodThatTheBuildCannotSee() {
+        assertThatThrownBy(NoBean::sell).hasMessageContaining("an instance method of a CDI bean");
+    }
+}

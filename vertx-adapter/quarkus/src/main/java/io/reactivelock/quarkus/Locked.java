@@ -1,0 +1,80 @@
+package io.reactivelock.quarkus;
+
+import io.reactivelock.LockClient;
+import jakarta.enterprise.util.Nonbinding;
+import jakarta.interceptor.InterceptorBinding;
+import java.lang.annotation.Documented;
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+
+/**
+ * Runs a bean's method under a distributed lock, and lets the database reject the commit of a stale holder.
+ *
+ * <pre>{@code
+ * @Locked("item:{sku}")
+ * @Transactional
+ * public int sell(String sku) {
+ *     return ++Item.<Item>findById(sku).sold;
+ * }
+ * }</pre>
+ *
+ * <p>A method that returns a {@code Uni} acquires the lock on each subscription, and releases it when that subscription
+ * ends. A lost lease cancels its work. Any other method blocks the caller's thread, which a lost lease interrupts.
+ * {@link LockClient#withLock} lists the errors. Futures, streams and {@code Multi} fail the build.
+ *
+ * <p>The lock is acquired before the method's transaction, and released after the commit. A nested call reenters a lock
+ * that its caller holds. Acquiring another lock inside a transaction fails with {@link IllegalStateException}, unless
+ * the method suspends that transaction, or it belongs to a test.
+ */
+@Documented
+@InterceptorBinding
+@Retention(RetentionPolicy.RUNTIME)
+@Target({ElementType.METHOD, ElementType.TYPE}) // CDI needs it on the interceptor's class; any other fails the build
+public @interface Locked {
+    /**
+     * Names the locks. {@code {sku}} inserts a parameter, and {@code {order.id}} one of its properties. A null value
+     * fails the call. Several locks are acquired in the order of their names, within one wait time.
+     *
+     * @return one template for each lock
+     */
+    @Nonbinding
+    String[] value();
+
+    /**
+     * Controls whether the default datasource checks the fencing token. The build fails if it cannot.
+     *
+     * <p>A {@code Uni} runs in a guarded transaction of Hibernate Reactive, which {@code SessionFactory.withTransaction}
+     * joins. With Panache, it needs {@code @WithTransaction}. Statements on the SQL client's pool are not checked.
+     *
+     * <p>A blocking method needs {@code @Transactional}, with the type {@code NEVER} if it begins its own transactions.
+     * Each JTA transaction that its thread begins is checked before the commit. Auto-commit statements are not.
+     *
+     * @return false to take only the lock
+     */
+    @Nonbinding
+    boolean fenced() default true;
+
+    /**
+     * Runs a {@code @Scheduled} method at most once per period across all instances. A period lasts from one {@code cron}
+     * time to the next, or from one multiple of {@code every} since the epoch to the next. Later calls in a period are
+     * skipped, and so is a call that finds the lock held. If the schedule is {@code off}, the lock is an ordinary one.
+     *
+     * @return whether to limit the method to one run per period
+     */
+    @Nonbinding
+    boolean oncePerPeriod() default false;
+
+    /** {@return the lease time, such as {@code 30s}, or empty for {@code reactive-lock.defaults.lease-time}} */
+    @Nonbinding
+    String leaseTime() default "";
+
+    /** {@return the longest wait for the locks, or empty for {@code reactive-lock.defaults.wait-time}} */
+    @Nonbinding
+    String waitTime() default "";
+
+    /** {@return the maximum hold time, or empty for {@code reactive-lock.defaults.max-hold}} */
+    @Nonbinding
+    String maxHold() default "";
+}

@@ -1,0 +1,49 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.recipes.internal.BlockingJob;
+import io.reactivelock.recipes.internal.JobMethod;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs a method on the caller's thread, where {@link JtaFence} finds its leases.
+ *
+ * @param jta null if the application has no JDBC datasource
+ */
+record BlockingCall(
+        LockedMethod method,
+        BlockingLockClient client,
+        @Nullable JtaFence jta,
+        @Nullable JobMethod job) implements LockedCalls.Call {
+    @Override
+    public @Nullable Object invoke(Object[] arguments, Callable<?> body) throws Exception {
+        CallLocks locks = method.locksFor(arguments);
+        if (jta != null) {
+            jta.requireNoEarlierTransaction(method, locks);
+        }
+        if (job == null) {
+            return lock(locks, 0, body).orElse(null);
+        }
+        BlockingJob.Scope<Exception> tryOnce =
+                (request, work) -> client.tryWithLock(request, work).flatMap(result -> result);
+        return new BlockingJob<>(job, tryOnce, lease -> Mono.empty(), locks.request(0), () -> proceed(body))
+                .run()
+                .orElse(null);
+    }
+
+    private Optional<Object> lock(CallLocks locks, int index, Callable<?> body) throws Exception {
+        return client.withLock(
+                locks.request(index), lease -> locks.isLast(index) ? proceed(body) : lock(locks, index + 1, body));
+    }
+
+    private Optional<Object> proceed(Callable<?> body) throws Exception {
+        Object result = body.call();
+        if (jta != null) {
+            jta.warnIfNothingWasChecked(method);
+        }
+        return Optional.ofNullable(result);
+    }
+}

@@ -1,0 +1,26 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.AnnotatedLocks;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import reactor.core.scheduler.Schedulers;
+
+/** The locks of one call, which share one wait time. */
+record CallLocks(List<LockRequest> requests, long startNanos) {
+    CallLocks(List<LockRequest> requests) {
+        this(requests, now());
+    }
+
+    LockRequest request(int index) {
+        return index == 0 ? requests.get(0) : AnnotatedLocks.afterWaiting(requests.get(index), now() - startNanos);
+    }
+
+    boolean isLast(int index) {
+        return index == requests.size() - 1;
+    }
+
+    private static long now() {
+        return Schedulers.parallel().now(TimeUnit.NANOSECONDS);
+    }
+}

@@ -1,0 +1,152 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
+import io.reactivelock.shared.internal.HiddenPart;
+import jakarta.enterprise.context.Initialized;
+import jakarta.enterprise.event.Observes;
+import jakarta.enterprise.inject.Instance;
+import jakarta.inject.Singleton;
+import jakarta.transaction.Status;
+import jakarta.transaction.Synchronization;
+import jakarta.transaction.TransactionScoped;
+import jakarta.transaction.TransactionSynchronizationRegistry;
+import jakarta.transaction.Transactional.TxType;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.List;
+import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks each JTA transaction that begins under a fenced lease, just before its commit. JTA commits below any wrapper
+ * of the pool, so {@code guard.dataSource()} cannot do that. A check at the start would lock the fence row against
+ * {@code REQUIRES_NEW}, and put the guard's idle timeout on the application's work.
+ */
+@Singleton
+class JtaFence {
+    private final TransactionSynchronizationRegistry transactions;
+    private final Instance<JdbcFencingGuard> guards;
+    private volatile @Nullable JdbcFencingGuard guard;
+
+    /** The keys of this class's transaction resources. */
+    enum Key {
+        LEASES,
+        TEST
+    }
+
+    /** The leases that a thread held when it began a transaction. */
+    private record Leases(List<BoundLease> all, List<BoundLease> fenced) {
+        boolean include(String name, boolean isFenced) {
+            return (isFenced ? fenced : all)
+                    .stream().anyMatch(bound -> bound.lease().name().equals(name));
+        }
+    }
+
+    JtaFence(TransactionSynchronizationRegistry transactions, Instance<JdbcFencingGuard> guards) {
+        this.transactions = transactions;
+        this.guards = guards;
+    }
+
+    /** Returns a client that advances the fence of each lease, and whose transactions this class checks. */
+    BlockingLockClient fenced(BlockingLockClient client) {
+        JdbcFencingGuard used = guard();
+        return client.guard(used).fencedOnlyBy(used);
+    }
+
+    /** Creates the guard on demand, because an application without fenced methods may use any database. */
+    synchronized JdbcFencingGuard guard() {
+        if (guard == null) {
+            guard = guards.get();
+        }
+        return guard;
+    }
+
+    /** Rejects a call that would join a transaction that did not begin under the same locks. */
+    void requireNoEarlierTransaction(LockedMethod method, CallLocks locks) {
+        if (transactions.getTransactionStatus() == Status.STATUS_NO_TRANSACTION
+                || method.transactionType()
+                        .filter(type -> type == TxType.REQUIRES_NEW || type == TxType.NOT_SUPPORTED)
+                        .isPresent()
+                || transactions.getResource(Key.TEST) != null) {
+            return;
+        }
+        Leases leases = (Leases) transactions.getResource(Key.LEASES);
+        for (LockRequest request : locks.requests()) {
+            if (leases == null
+                    || !leases.include(request.name(), method.locked().fenced())) {
+                throw new IllegalStateException(
+                        method.name() + " was called in a transaction that lock '" + request.name()
+                                + "' does not protect until its commit; put the same @Locked on the method that begins the"
+                                + " transaction, or use @Transactional(REQUIRES_NEW)");
+            }
+        }
+    }
+
+    /** The build has to trust that a method with {@code NEVER} begins its own transactions. */
+    void warnIfNothingWasChecked(LockedMethod method) {
+        if (method.locked().fenced()
+                && method.transactionType().orElseThrow() == TxType.NEVER
+                && ThreadLeases.all().stream().noneMatch(BoundLease::isSafelyDone)) {
+            HiddenPart.logOnce(method.name() + " returned without committing a JTA transaction on its thread, so any"
+                    + " writes were not fenced. Write inside a transaction, or set fenced = false");
+        }
+    }
+
+    void onBegin(@Observes @Initialized(TransactionScoped.class) Object transaction) {
+        List<BoundLease> held = ThreadLeases.all();
+        if (held.isEmpty()) {
+            return;
+        }
+        JdbcFencingGuard active = guard;
+        List<BoundLease> fenced = active == null ? List.of() : fencedLeases(active.fence());
+        if (active != null) {
+            fenced.forEach(bound -> transactions.registerInterposedSynchronization(new CommitCheck(active, bound)));
+        }
+        transactions.putResource(Key.LEASES, new Leases(held, fenced));
+    }
+
+    /**
+     * A locked method's lease names its guard, and is always checked. A lease of the application's own {@code
+     * BlockingLockClient} accepts any guard, but has a fence only if that client has advanced it.
+     */
+    private static List<BoundLease> fencedLeases(Object fence) {
+        List<BoundLease> ofAnyGuard = ThreadLeases.fencedBy(new Object());
+        return ThreadLeases.fencedBy(fence).stream()
+                .filter(bound -> !ofAnyGuard.contains(bound) || bound.lease().hasAdvanced(fence))
+                .toList();
+    }
+
+    /** Locks the fence row until the commit. An exception makes JTA roll back. */
+    private record CommitCheck(JdbcFencingGuard guard, BoundLease bound) implements Synchronization {
+        @Override
+        public void beforeCompletion() {
+            RuntimeException loss = bound.loss();
+            if (loss != null) {
+                throw loss;
+            }
+            // Agroal returns the transaction's own connection.
+            try (Connection connection = ((DataSource) guard.fence()).getConnection()) {
+                guard.check(connection, bound.lease().name(), bound.lease().token());
+            } catch (SQLException | FencingException e) {
+                // The blocking client throws a guard's exception unwrapped if it is the cause of an SQLException.
+                throw new IllegalStateException(
+                        "the fence check of lock '" + bound.lease().name() + "' on the default" + " datasource failed",
+                        e instanceof SQLException ? e : new SQLException(e));
+            }
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            if (status == Status.STATUS_COMMITTED) {
+                bound.committed();
+            } else if (bound.isLost()) {
+                bound.disturbed();
+            }
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.recipes.internal.DailyFenceCleanup;
+import jakarta.annotation.Priority;
+import jakarta.enterprise.event.Observes;
+import jakarta.enterprise.event.Shutdown;
+import jakarta.enterprise.event.Startup;
+import jakarta.enterprise.inject.Instance;
+import jakarta.inject.Singleton;
+import java.time.Duration;
+import java.util.List;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Flux;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** Prepares the guards, the client and the locked methods at startup, and schedules the fence cleanup. */
+@Singleton
+class Lifecycle {
+    private static final Logger LOG = Loggers.getLogger(Locked.class);
+
+    private final Disposable.Swap cleanup = Disposables.swap();
+    private final Settings settings;
+    private final LockUsage usage;
+    private final Instance<LockClient> locks;
+
+    Lifecycle(Settings settings, LockUsage usage, Instance<LockClient> locks) {
+        this.settings = settings;
+        this.usage = usage;
+        this.locks = locks;
+    }
+
+    /** Precedes the scheduler, which starts at priority 0. Flyway and Liquibase have run by then. */
+    void start(@Observes @Priority(-10) Startup event, Instance<GuardedDatabase> databases, LockedCalls calls) {
+        settings.unknownKeys.forEach(
+                key -> LOG.warn("The property {} has no effect in Quarkus; see docs/quarkus.md", key));
+        if (!settings.enforcedTables.isEmpty()
+                && (usage.hasFencedMethod(false) || !Feature.present().contains(Feature.SQL_CLIENT))) {
+            throw new IllegalStateException(
+                    Settings.ENFORCE + "* works only on the reactive datasource. A JTA transaction"
+                            + " is checked after its work, so an enforced table would reject its writes");
+        }
+        List<GuardedDatabase> guarded = databases.stream().filter(this::prepare).toList();
+        if (usage.needsClient()) {
+            BlockingCalls.awaitUninterruptibly(locks.get()
+                    .connect()
+                    .timeout(settings.warmUpTimeout)
+                    .doOnError(e -> LOG.warn("The lock store is not ready, so the first lock will connect again: " + e))
+                    .onErrorComplete());
+        }
+        usage.methods().forEach(calls::of);
+        settings.cleanupAge.ifPresent(age -> scheduleCleanup(age, guarded));
+    }
+
+    private boolean prepare(GuardedDatabase database) {
+        try {
+            return database.prepare(usage, settings);
+        } catch (FencingGuardException e) {
+            throw new IllegalStateException(
+                    "The fencing guard cannot start: " + e.getMessage()
+                            + ". It needs PostgreSQL, MySQL or MariaDB, with the guard's schema from a migration or from"
+                            + " reactive-lock.initialize-schema=always. Methods with fenced = false need no guard",
+                    e);
+        }
+    }
+
+    private void scheduleCleanup(Duration age, List<GuardedDatabase> databases) {
+        DailyFenceCleanup job = new DailyFenceCleanup(age);
+        job.requireLongerThan(Settings.PREFIX + "defaults", settings.defaults);
+        usage.methods().stream()
+                .map(method -> LockedMethod.of(method, settings.defaults))
+                .filter(method -> method.locked().fenced())
+                .forEach(method -> job.requireLongerThan(method.name(), method.options()));
+        Flux<Long> deletions = Flux.fromIterable(databases).concatMapDelayError(each -> each.deleteOldFences(age));
+        cleanup.update(
+                job.schedule(locks.get(), settings.defaults, settings.application(), settings.instance(), deletions)
+                        .subscribe());
+    }
+
+    void stop(@Observes Shutdown event) {
+        cleanup.dispose();
+    }
+}

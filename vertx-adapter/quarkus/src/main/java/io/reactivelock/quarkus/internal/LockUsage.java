@@ -1,0 +1,43 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.quarkus.Locked;
+import jakarta.enterprise.inject.Instance;
+import jakarta.enterprise.inject.build.compatible.spi.Parameters;
+import jakarta.enterprise.inject.build.compatible.spi.SyntheticBeanCreator;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * What the build has found in the application. Startup prepares only the client and the guards that are in use.
+ *
+ * @param methods the locked methods of its beans
+ * @param injected the types of this module's beans that it injects and does not replace
+ */
+public record LockUsage(List<Method> methods, List<String> injected) {
+    boolean injects(Class<?> type) {
+        return injected.contains(type.getName());
+    }
+
+    boolean needsClient() {
+        return !methods.isEmpty() || injects(LockClient.class) || injects(MutinyLockClient.class);
+    }
+
+    boolean hasFencedMethod(boolean isReactive) {
+        return methods.stream()
+                .anyMatch(method ->
+                        method.getAnnotation(Locked.class).fenced() && LockedMethod.isReactive(method) == isReactive);
+    }
+
+    public static final class Creator implements SyntheticBeanCreator<LockUsage> {
+        @Override
+        public LockUsage create(Instance<Object> beans, Parameters parameters) {
+            Class<?>[] classes = parameters.get("classes", Class[].class);
+            return new LockUsage(
+                    Stream.of(classes).flatMap(LockedMethod::declaredIn).toList(),
+                    List.of(parameters.get("injected", String[].class)));
+        }
+    }
+}

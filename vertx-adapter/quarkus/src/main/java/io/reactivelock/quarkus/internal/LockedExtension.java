@@ -1,0 +1,94 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.LockClient;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.quarkus.Locked;
+import jakarta.enterprise.inject.build.compatible.spi.BeanInfo;
+import jakarta.enterprise.inject.build.compatible.spi.BuildCompatibleExtension;
+import jakarta.enterprise.inject.build.compatible.spi.Discovery;
+import jakarta.enterprise.inject.build.compatible.spi.Messages;
+import jakarta.enterprise.inject.build.compatible.spi.Registration;
+import jakarta.enterprise.inject.build.compatible.spi.ScannedClasses;
+import jakarta.enterprise.inject.build.compatible.spi.Synthesis;
+import jakarta.enterprise.inject.build.compatible.spi.SyntheticComponents;
+import jakarta.enterprise.lang.model.declarations.ClassInfo;
+import jakarta.enterprise.lang.model.types.Type;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The build step. It is a standard CDI extension, so the module needs no Quarkus deployment artifact. */
+public final class LockedExtension implements BuildCompatibleExtension {
+    private final List<Feature> features = Feature.present();
+    private final Set<String> lockedClasses = new LinkedHashSet<>();
+    private final Set<String> injected = new HashSet<>();
+    private final Set<String> provided = new HashSet<>();
+
+    @Discovery
+    public void addBeans(ScannedClasses classes) {
+        Stream.of(
+                        Locked.class,
+                        LockedInterceptor.class,
+                        LockedCalls.class,
+                        LockBeans.class,
+                        Lifecycle.class,
+                        Jobs.class,
+                        Settings.class)
+                .forEach(type -> classes.add(type.getName()));
+        features.forEach(feature -> feature.beanClasses().forEach(classes::add));
+    }
+
+    /** Looks only at beans, because a search of all classes makes ArC warn of the libraries' optional dependencies. */
+    @Registration(types = Object.class)
+    public void inspect(BeanInfo bean) {
+        if (bean.isSynthetic()
+                || bean.declaringClass().name().startsWith(getClass().getPackageName())) {
+            return;
+        }
+        if (bean.isClassBean()) {
+            ClassInfo type = bean.declaringClass();
+            if (type.hasAnnotation(Locked.class)) {
+                lockedClasses.add(type.name());
+            }
+            type.methods().stream()
+                    .filter(method -> method.hasAnnotation(Locked.class))
+                    .forEach(method -> lockedClasses.add(method.declaringClass().name()));
+        }
+        bean.types().forEach(type -> addName(type, provided));
+        bean.injectionPoints().forEach(point -> addName(point.type(), injected));
+    }
+
+    @Synthesis
+    public void validateAndRecord(SyntheticComponents components, Messages messages) throws ClassNotFoundException {
+        MethodValidator validator = new MethodValidator(features);
+        List<Class<?>> classes = new ArrayList<>();
+        for (String name : lockedClasses) {
+            Class<?> type = Class.forName(name, false, Thread.currentThread().getContextClassLoader());
+            validator.errors(type).forEach(messages::error);
+            classes.add(type);
+        }
+        if (!lockedClasses.isEmpty()
+                && provided.contains(MutinyLockClient.class.getName())
+                && !provided.contains(LockClient.class.getName())) {
+            messages.warn("@Locked does not use the application's MutinyLockClient, so their locks may be in different"
+                    + " stores; produce a LockClient instead");
+        }
+        injected.removeAll(provided);
+        injected.removeIf(name -> !name.startsWith("io.reactivelock."));
+        components
+                .addBean(LockUsage.class)
+                .type(LockUsage.class)
+                .withParam("classes", classes.toArray(Class<?>[]::new))
+                .withParam("injected", injected.toArray(String[]::new))
+                .createWith(LockUsage.Creator.class);
+    }
+
+    private static void addName(Type type, Set<String> names) {
+        if (type.isClass()) {
+            names.add(type.asClass().declaration().name());
+        }
+    }
+}

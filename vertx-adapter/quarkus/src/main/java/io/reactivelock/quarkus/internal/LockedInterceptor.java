@@ -1,0 +1,30 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.quarkus.Locked;
+import jakarta.annotation.Priority;
+import jakarta.inject.Inject;
+import jakarta.interceptor.AroundInvoke;
+import jakarta.interceptor.Interceptor;
+import jakarta.interceptor.InvocationContext;
+import org.jspecify.annotations.Nullable;
+
+/** Runs inside the security interceptors (priority 150), and outside both kinds of transaction (200). */
+@Interceptor
+@Locked({})
+@Priority(LockedInterceptor.PRIORITY)
+class LockedInterceptor {
+    static final int PRIORITY = Interceptor.Priority.PLATFORM_BEFORE + 190;
+
+    private final LockedCalls calls;
+
+    @Inject
+    LockedInterceptor(LockedCalls calls) {
+        this.calls = calls;
+    }
+
+    @AroundInvoke
+    @Nullable
+    Object lock(InvocationContext invocation) throws Exception {
+        return calls.of(invocation.getMethod()).invoke(invocation.getParameters(), invocation::proceed);
+    }
+}

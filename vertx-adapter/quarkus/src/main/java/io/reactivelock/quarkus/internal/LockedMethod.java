@@ -1,0 +1,76 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.LockRequest;
+import io.reactivelock.quarkus.Locked;
+import io.smallrye.mutiny.Uni;
+import jakarta.transaction.Transactional;
+import jakarta.transaction.Transactional.TxType;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * A method with its parsed {@link Locked} annotation.
+ *
+ * @param options the settings of all its locks
+ */
+record LockedMethod(Method source, Locked locked, List<NameTemplate> names, LockRequest options) {
+    /** Throws {@link IllegalArgumentException} if a name or a duration is invalid. */
+    static LockedMethod of(Method source, LockRequest defaults) {
+        Locked locked = source.getAnnotation(Locked.class);
+        LockRequest options = defaults.reentrant();
+        options = Settings.duration("leaseTime", locked.leaseTime(), options::leaseTime)
+                .orElse(options);
+        options = Settings.duration("waitTime", locked.waitTime(), options::waitTime)
+                .orElse(options);
+        options =
+                Settings.duration("maxHold", locked.maxHold(), options::maxHold).orElse(options);
+        List<NameTemplate> names = Stream.of(locked.value())
+                .map(name -> NameTemplate.of(name, source))
+                .toList();
+        return new LockedMethod(source, locked, names, options);
+    }
+
+    static Stream<Method> declaredIn(Class<?> type) {
+        return Stream.of(type.getDeclaredMethods())
+                .filter(method -> method.isAnnotationPresent(Locked.class) && !method.isSynthetic());
+    }
+
+    static boolean isReactive(Method method) {
+        return method.getReturnType() == Uni.class;
+    }
+
+    static String nameOf(Method method) {
+        return method.getDeclaringClass().getName() + "." + method.getName();
+    }
+
+    String name() {
+        return nameOf(source);
+    }
+
+    /** Sorts the locks by name, so that two calls cannot deadlock. */
+    CallLocks locksFor(Object[] arguments) {
+        Map<String, LockRequest> sorted = new TreeMap<>();
+        for (NameTemplate template : names) {
+            sorted.computeIfAbsent(
+                    template.resolve(arguments), name -> options.name(name).group(template.group()));
+        }
+        return new CallLocks(List.copyOf(sorted.values()));
+    }
+
+    Optional<TxType> transactionType() {
+        return annotation(Transactional.class.getName()).map(found -> ((Transactional) found).value());
+    }
+
+    /** Finds an annotation of the method or else of its class. It takes a name, because the type may be missing. */
+    Optional<Annotation> annotation(String type) {
+        return Stream.of(source.getAnnotations(), source.getDeclaringClass().getAnnotations())
+                .flatMap(Stream::of)
+                .filter(annotation -> annotation.annotationType().getName().equals(type))
+                .findFirst();
+    }
+}

@@ -1,0 +1,148 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.LockRequest;
+import io.reactivelock.quarkus.Locked;
+import io.smallrye.mutiny.Uni;
+import jakarta.transaction.Transactional.TxType;
+import java.lang.annotation.Annotation;
+import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Flow;
+import java.util.concurrent.Future;
+import java.util.regex.Pattern;
+import java.util.stream.BaseStream;
+import java.util.stream.Stream;
+import org.reactivestreams.Publisher;
+
+/** Finds the mistakes that fail the build. One instance sees all classes of an application. */
+final class MethodValidator {
+    private static final String WITH_TRANSACTION = "io.quarkus.hibernate.reactive.panache.common.WithTransaction";
+    private static final String OPT_OUT = ", or set fenced = false";
+    private static final List<Class<?>> ASYNCHRONOUS = List.of(
+            Uni.class, CompletionStage.class, Future.class, Flow.Publisher.class, Publisher.class, BaseStream.class);
+    private static final Pattern ASYNCHRONOUS_SIGNATURE =
+            Pattern.compile("kotlinx?\\.coroutines\\.|io\\.(vertx\\.core\\.Future|reactivex\\.\\S+) ");
+
+    private final List<Feature> features;
+    private final Map<String, Method> jobs = new HashMap<>();
+
+    MethodValidator(List<Feature> features) {
+        this.features = features;
+    }
+
+    List<String> errors(Class<?> type) {
+        List<String> errors = new ArrayList<>();
+        if (type.isAnnotationPresent(Locked.class)) {
+            errors.add("@Locked on " + type.getName() + ": only methods can be locked; put it on each method");
+        }
+        for (Method method : LockedMethod.declaredIn(type).toList()) {
+            try {
+                validate(LockedMethod.of(method, LockRequest.of("defaults")));
+            } catch (IllegalArgumentException e) {
+                errors.add("@Locked on " + LockedMethod.nameOf(method) + ": " + e.getMessage());
+            }
+        }
+        return errors;
+    }
+
+    private void validate(LockedMethod method) {
+        Method source = method.source();
+        require(!method.names().isEmpty(), "it needs a lock name");
+        require(
+                !source.getDeclaringClass().isInterface()
+                        && (source.getModifiers() & (Modifier.ABSTRACT | Modifier.PRIVATE | Modifier.STATIC)) == 0,
+                "the method must belong to a class, and must not be abstract, private or static");
+        require(
+                Stream.of("PostConstruct", "PreDestroy")
+                        .allMatch(name ->
+                                method.annotation("jakarta.annotation." + name).isEmpty()),
+                "CDI does not intercept a lifecycle callback; observe StartupEvent or ShutdownEvent instead");
+        if (LockedMethod.isReactive(source)) {
+            validateReactive(method);
+        } else {
+            validateBlocking(method);
+        }
+        if (method.locked().oncePerPeriod()) {
+            validateJob(method);
+        }
+    }
+
+    private void validateReactive(LockedMethod method) {
+        if (method.locked().fenced()) {
+            require(
+                    features.contains(Feature.HIBERNATE_REACTIVE),
+                    "a Uni is fenced only with Hibernate Reactive; make the method blocking for Hibernate ORM, use"
+                            + " MutinyFencingGuard.lockAndWrite for the SQL client" + OPT_OUT);
+            require(
+                    method.transactionType().isEmpty(),
+                    "@Transactional on a Uni cannot be fenced; use @WithTransaction" + OPT_OUT);
+            require(
+                    !features.contains(Feature.PANACHE)
+                            || method.annotation(WITH_TRANSACTION)
+                                    .filter(MethodValidator::hasDefaults)
+                                    .isPresent(),
+                    "only a transaction of the default persistence unit is fenced; add @WithTransaction without attributes"
+                            + OPT_OUT);
+        }
+    }
+
+    private void validateBlocking(LockedMethod method) {
+        Method source = method.source();
+        require(
+                ASYNCHRONOUS.stream().noneMatch(type -> type.isAssignableFrom(source.getReturnType()))
+                        && !ASYNCHRONOUS_SIGNATURE.matcher(source.toString()).find(),
+                "its work could outlast the lock; return a Uni, or a finished result");
+        if (method.locked().fenced()) {
+            require(
+                    features.contains(Feature.JDBC),
+                    "a blocking method is fenced only on a JDBC datasource; add one" + OPT_OUT);
+            require(
+                    method.transactionType()
+                            .filter(type -> type != TxType.SUPPORTS && type != TxType.NOT_SUPPORTED)
+                            .isPresent(),
+                    "only a JTA transaction is fenced; add @Transactional, or @Transactional(NEVER) if the method"
+                            + " begins its own transactions" + OPT_OUT);
+        }
+    }
+
+    private void validateJob(LockedMethod method) {
+        String name = method.locked().value()[0];
+        require(
+                method.annotation("io.quarkus.scheduler.Scheduled").isPresent(),
+                "oncePerPeriod needs exactly one @Scheduled annotation");
+        require(
+                method.names().size() == 1 && !name.contains("{"),
+                "oncePerPeriod needs a single lock whose name has no placeholder");
+        Method owner = jobs.computeIfAbsent(name, first -> method.source());
+        require(
+                owner.equals(method.source()),
+                "oncePerPeriod needs a separate lock name for each job, but " + LockedMethod.nameOf(owner)
+                        + " uses the same name");
+    }
+
+    /** Another persistence unit or a stateless session would bypass the guarded session. */
+    private static boolean hasDefaults(Annotation transaction) {
+        try {
+            for (Method attribute : transaction.annotationType().getDeclaredMethods()) {
+                if (!Objects.deepEquals(attribute.invoke(transaction), attribute.getDefaultValue())) {
+                    return false;
+                }
+            }
+            return true;
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalArgumentException("cannot read " + transaction, e);
+        }
+    }
+
+    private static void require(boolean condition, String rule) {
+        if (!condition) {
+            throw new IllegalArgumentException(rule);
+        }
+    }
+}

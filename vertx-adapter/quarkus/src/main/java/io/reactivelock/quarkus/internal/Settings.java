@@ -1,0 +1,115 @@
+package io.reactivelock.quarkus.internal;
+
+import io.quarkus.runtime.LaunchMode;
+import io.quarkus.runtime.configuration.DurationConverter;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.internal.FenceCleanup;
+import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.shared.internal.Texts;
+import jakarta.inject.Singleton;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import org.eclipse.microprofile.config.Config;
+
+/** The {@code reactive-lock} properties, which have the same names as in Spring. */
+@Singleton
+final class Settings {
+    static final String PREFIX = "reactive-lock.";
+    static final String ENFORCE = PREFIX + "fencing.enforce.";
+
+    final boolean storesLocksInDatabase;
+    final boolean initializesSchema;
+    final String redisUrl;
+    final String keyPrefix;
+    final LockRequest defaults;
+    final Duration warmUpTimeout;
+    final Duration retryAfter;
+    final Optional<Duration> cleanupAge;
+    final Map<String, String> enforcedTables = new TreeMap<>();
+
+    /** The keys that the constructor has not read, such as those that only Spring has. */
+    final Set<String> unknownKeys = new HashSet<>();
+
+    private final Config config;
+
+    Settings(Config config) {
+        this.config = config;
+        for (String key : config.getPropertyNames()) {
+            if (key.startsWith(ENFORCE)) {
+                config.getOptionalValue(key, String.class)
+                        .ifPresent(sql -> enforcedTables.put(key.substring(ENFORCE.length()), sql));
+            } else if (key.startsWith(PREFIX)) {
+                unknownKeys.add(key);
+            }
+        }
+        storesLocksInDatabase = choice("store", "jdbc", "redis").orElse(false);
+        initializesSchema = choice("initialize-schema", "always", "never")
+                .orElse(LaunchMode.current().isDevOrTest());
+        redisUrl = read("redis.url");
+        keyPrefix = read("key-prefix");
+        warmUpTimeout = duration("warm-up-timeout", time -> time).orElse(Duration.ofSeconds(10));
+        retryAfter = duration("web.retry-after", time -> time).orElse(Duration.ofSeconds(1));
+        cleanupAge = duration("fencing.cleanup-age", age -> {
+            FenceCleanup.requireAge(age);
+            return age;
+        });
+        LockRequest request = LockRequest.of("defaults");
+        request = duration("defaults.lease-time", request::leaseTime).orElse(request);
+        request = duration("defaults.wait-time", request::waitTime).orElse(request);
+        defaults = duration("defaults.max-hold", request::maxHold).orElse(request);
+    }
+
+    /** Returns any property of the application. */
+    String get(String key, String defaultValue) {
+        return config.getOptionalValue(key, String.class).map(String::strip).orElse(defaultValue);
+    }
+
+    String application() {
+        return get("quarkus.application.name", "application");
+    }
+
+    /** Returns the name of this process in the last run of a job. */
+    String instance() {
+        return Texts.excerpt(ClientInfo.ofThisProcess(application()).toString());
+    }
+
+    private String read(String name) {
+        unknownKeys.remove(PREFIX + name);
+        return get(PREFIX + name, "");
+    }
+
+    private Optional<Boolean> choice(String name, String yes, String no) {
+        String value = read(name).toLowerCase(Locale.ROOT);
+        if (!List.of("", yes, no).contains(value)) {
+            throw new IllegalArgumentException(PREFIX + name + " must be " + yes + " or " + no + ", but was " + value);
+        }
+        return value.isEmpty() ? Optional.empty() : Optional.of(value.equals(yes));
+    }
+
+    private <T> Optional<T> duration(String name, Function<Duration, T> use) {
+        return duration(PREFIX + name, read(name), use);
+    }
+
+    /** Parses and uses a duration unless its text is empty. A failure of either step names the setting. */
+    static <T> Optional<T> duration(String setting, String text, Function<Duration, T> use) {
+        try {
+            Duration value = DurationConverter.parseDuration(text);
+            if (value != null && (value.isNegative() || value.isZero())) {
+                throw new IllegalArgumentException("it must be more than 0");
+            }
+            return Optional.ofNullable(value).map(use);
+        } catch (IllegalArgumentException e) {
+            String rule =
+                    e.getCause() instanceof DateTimeException ? "it must be a duration such as 30s" : e.getMessage();
+            throw new IllegalArgumentException(setting + " = '" + text + "' is invalid: " + rule, e);
+        }
+    }
+}

@@ -1,0 +1,18 @@
+package io.reactivelock.quarkus.internal;
+
+import io.quarkus.narayana.jta.runtime.test.TestTransactionCallback;
+import jakarta.enterprise.inject.spi.CDI;
+import jakarta.transaction.TransactionSynchronizationRegistry;
+
+/** Marks the transaction of a {@code @TestTransaction}. It never commits, so locked methods may join it. */
+public final class TestTransactions implements TestTransactionCallback {
+    @Override
+    public void postBegin() {
+        CDI.current().select(TransactionSynchronizationRegistry.class).get().putResource(JtaFence.Key.TEST, true);
+    }
+
+    @Override
+    public void preRollback() {
+        // The mark ends with the transaction.
+    }
+}

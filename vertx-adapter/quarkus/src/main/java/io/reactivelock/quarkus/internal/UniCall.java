@@ -1,0 +1,87 @@
+package io.reactivelock.quarkus.internal;
+
+import io.quarkus.runtime.LaunchMode;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.mutiny.FencedSessions;
+import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
+import io.reactivelock.mutiny.MutinyLease;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.mutiny.internal.SessionState;
+import io.reactivelock.recipes.internal.JobMethod;
+import io.reactivelock.recipes.internal.JobTrigger;
+import io.smallrye.mutiny.Uni;
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a method in {@code sessions.write} inside {@code guard.withLock}. Its {@code @WithTransaction} joins that write.
+ *
+ * @param fence null if the method is not fenced
+ */
+record UniCall(
+        LockedMethod method,
+        MutinyLockClient client,
+        @Nullable Fence fence,
+        @Nullable JobMethod job) implements LockedCalls.Call {
+    record Fence(MutinyFencingGuard guard, FencedSessions sessions) {}
+
+    @Override
+    public Uni<Object> invoke(Object[] arguments, Callable<?> body) {
+        if (fence == null) {
+            return Uni.createFrom().deferred(() -> run(arguments, body));
+        }
+        return Caller.uni(Caller::sessionState).chain(state -> switch (state) {
+            case NONE, TRANSACTION -> run(arguments, body);
+            // The transaction of a test can never commit, so it needs no fence.
+            case ROLLBACK_ONLY ->
+                (LaunchMode.current() == LaunchMode.TEST ? new UniCall(method, client, null, job) : this)
+                        .run(arguments, body);
+            case OPEN ->
+                throw new IllegalStateException(
+                        method.name() + " was called while " + SessionState.OPEN_SESSION_ADVICE);
+        });
+    }
+
+    private Uni<Object> run(Object[] arguments, Callable<?> body) {
+        CallLocks locks = method.locksFor(arguments);
+        return job == null ? lockAll(locks, 0, body) : trigger(job, locks.request(0), body);
+    }
+
+    /** A write under the innermost lease also checks the outer ones. */
+    private Uni<Object> lockAll(CallLocks locks, int index, Callable<?> body) {
+        return lock(
+                locks.request(index),
+                lease -> locks.isLast(index) ? write(lease, body) : lockAll(locks, index + 1, body));
+    }
+
+    /** The job's steps run on Reactor's threads, so {@link Caller} returns to the Vert.x context after each. */
+    private Uni<Object> trigger(JobMethod job, LockRequest request, Callable<?> body) {
+        Function<JobTrigger, Uni<Object>> attempt =
+                trigger -> lock(trigger.limit(request), lease -> writeIfClaimed(job, trigger, lease, body));
+        return Caller.uni(caller ->
+                job.run(trigger -> caller.work(() -> attempt.apply(trigger))).singleOrEmpty());
+    }
+
+    private Uni<Object> writeIfClaimed(JobMethod job, JobTrigger trigger, MutinyLease lease, Callable<?> body) {
+        return Caller.uni(caller -> job.ifClaimed(trigger, () -> caller.<Object>work(() -> write(lease, body)))
+                .singleOrEmpty());
+    }
+
+    private Uni<Object> lock(LockRequest request, Function<MutinyLease, Uni<?>> work) {
+        return fence == null ? client.withLock(request, work) : fence.guard().withLock(client, request, work);
+    }
+
+    private Uni<?> write(MutinyLease lease, Callable<?> body) {
+        return fence == null ? proceed(body) : fence.sessions().write(lease, (Object session) -> proceed(body));
+    }
+
+    private static Uni<?> proceed(Callable<?> body) {
+        try {
+            return (Uni<?>) body.call();
+        } catch (Exception e) {
+            return Uni.createFrom().failure(e);
+        }
+    }
+}

@@ -1,0 +1,56 @@
+package io.reactivelock.quarkus.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.quarkus.Locked;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class LockedMethodTest {
+    private final LockedMethod transfer = LockedMethod.of(
+            Fixtures.method(Bank.class, "transfer"),
+            Fixtures.settings("reactive-lock.defaults.lease-time=45", "reactive-lock.defaults.wait-time=1s").defaults);
+
+    interface Bank {
+        @Locked(
+                value = {"account:{from}", "account:{to}"},
+                waitTime = "2h",
+                maxHold = "PT3H")
+        void transfer(String from, String to);
+    }
+
+    @Test
+    void takesEachLockOnceInNameOrder() {
+        assertThat(requests("b", "a")).extracting(LockRequest::name).containsExactly("account:a", "account:b");
+        assertThat(requests("a", "a")).extracting(LockRequest::name).containsExactly("account:a");
+    }
+
+    @Test
+    void attributesOverrideTheDefaults() {
+        LockRequest request = requests("a", "b").get(0);
+
+        assertThat(request.leaseTime()).hasSeconds(45);
+        assertThat(request.waitTime()).hasHours(2);
+        assertThat(request.maxHold()).contains(Duration.ofHours(3));
+    }
+
+    @Test
+    void waitTimesDoNotAddUp() {
+        long hour = TimeUnit.HOURS.toNanos(1);
+        List<LockRequest> requests = requests("a", "b");
+
+        assertThat(new CallLocks(requests, System.nanoTime() - hour).request(1).waitTime())
+                .isLessThanOrEqualTo(Duration.ofHours(1));
+        assertThatThrownBy(() -> new CallLocks(requests, System.nanoTime() - 2 * hour).request(1))
+                .isInstanceOf(LockTimeoutException.class);
+    }
+
+    private List<LockRequest> requests(Object... arguments) {
+        return transfer.locksFor(arguments).requests();
+    }
+}

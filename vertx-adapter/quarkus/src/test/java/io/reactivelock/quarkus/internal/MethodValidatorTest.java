@@ -1,0 +1,177 @@
+package io.reactivelock.quarkus.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
+import io.quarkus.scheduler.Scheduled;
+import io.reactivelock.quarkus.Locked;
+import io.smallrye.mutiny.Multi;
+import io.smallrye.mutiny.Uni;
+import jakarta.annotation.PostConstruct;
+import jakarta.transaction.Transactional;
+import jakarta.transaction.Transactional.TxType;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class MethodValidatorTest {
+    private static final Uni<Void> DONE = Uni.createFrom().voidItem();
+
+    static class Mistakes {
+        @Locked("a")
+        void withoutTransaction() {}
+
+        @Locked("a")
+        @Transactional(TxType.SUPPORTS)
+        void optionalTransaction() {}
+
+        @Locked("a")
+        Uni<Void> uniWithoutTransaction() {
+            return DONE;
+        }
+
+        @Locked("a")
+        @WithTransaction("archive")
+        Uni<Void> otherUnit() {
+            return DONE;
+        }
+
+        @Locked("a")
+        @Transactional
+        Uni<Void> uniUnderJta() {
+            return DONE;
+        }
+
+        @Locked(value = "a", fenced = false)
+        Multi<Void> multi() {
+            return DONE.toMulti();
+        }
+
+        @Locked(value = "a", fenced = false)
+        CompletionStage<Void> future() {
+            return DONE.subscribeAsCompletionStage();
+        }
+
+        @Locked(
+                value = {},
+                fenced = false)
+        void unnamed() {}
+
+        @Locked(value = "a:{id}", fenced = false)
+        void wrongName() {}
+
+        @Locked(value = "a", fenced = false, leaseTime = "soon")
+        void wrongDuration() {}
+
+        @Locked(value = "a", fenced = false)
+        static void isStatic() {}
+
+        @Locked(value = "a", fenced = false)
+        @PostConstruct
+        void callback() {}
+
+        @Locked(value = "a", fenced = false, oncePerPeriod = true)
+        void unscheduled() {}
+
+        @Locked(
+                value = {"a", "b"},
+                fenced = false,
+                oncePerPeriod = true)
+        @Scheduled(every = "1h")
+        void jobWithTwoLocks() {}
+    }
+
+    @Transactional
+    static class Blocking {
+        @Locked("a")
+        void sell() {}
+
+        @Locked("a")
+        @Transactional(TxType.NEVER)
+        void sellInBatches() {}
+    }
+
+    static class Reactive {
+        @Locked("a")
+        @WithTransaction
+        Uni<Void> sell() {
+            return DONE;
+        }
+    }
+
+    static class WithoutPanache {
+        @Locked("a")
+        Uni<Void> sell() {
+            return DONE;
+        }
+    }
+
+    static class TwoJobs {
+        @Locked(value = "a", fenced = false, oncePerPeriod = true)
+        @Scheduled(every = "1h")
+        void first() {}
+
+        @Locked(value = "a", fenced = false, oncePerPeriod = true)
+        @Scheduled(every = "2h")
+        void second() {}
+    }
+
+    @Locked("a")
+    static class WholeClass {}
+
+    @ParameterizedTest
+    @CsvSource({
+        "withoutTransaction, add @Transactional",
+        "optionalTransaction, add @Transactional",
+        "uniWithoutTransaction, add @WithTransaction",
+        "otherUnit, default persistence unit",
+        "uniUnderJta, use @WithTransaction",
+        "multi, outlast the lock",
+        "future, outlast the lock",
+        "unnamed, needs a lock name",
+        "wrongName, names none of the parameters",
+        "wrongDuration, leaseTime = 'soon' is invalid",
+        "isStatic, private or static",
+        "callback, lifecycle callback",
+        "unscheduled, exactly one @Scheduled",
+        "jobWithTwoLocks, a single lock"
+    })
+    void reportsEachMistakeWithItsMethod(String method, String rule) {
+        assertThat(errors(Mistakes.class, Feature.values()))
+                .filteredOn(error -> error.contains("Mistakes." + method + ":"))
+                .singleElement()
+                .asString()
+                .contains(rule);
+    }
+
+    @Test
+    void acceptsFencedMethodsOnlyWithTheirKindOfDatasource() {
+        assertThat(errors(Blocking.class, Feature.JDBC)).isEmpty();
+        assertThat(errors(Reactive.class, Feature.HIBERNATE_REACTIVE, Feature.PANACHE))
+                .isEmpty();
+        assertThat(errors(WithoutPanache.class, Feature.HIBERNATE_REACTIVE)).isEmpty();
+        assertThat(errors(Blocking.class, Feature.HIBERNATE_REACTIVE))
+                .hasSize(2)
+                .allMatch(error -> error.contains("JDBC datasource"));
+        assertThat(errors(WithoutPanache.class, Feature.JDBC, Feature.SQL_CLIENT))
+                .singleElement()
+                .asString()
+                .contains("only with Hibernate Reactive");
+    }
+
+    @Test
+    void rejectsTwoJobsWithOneName() {
+        assertThat(errors(TwoJobs.class)).singleElement().asString().contains("first", "second", "same name");
+    }
+
+    @Test
+    void rejectsTheAnnotationOnAClass() {
+        assertThat(errors(WholeClass.class)).singleElement().asString().contains("put it on each method");
+    }
+
+    private static List<String> errors(Class<?> type, Feature... features) {
+        return new MethodValidator(List.of(features)).errors(type);
+    }
+}

@@ -1,0 +1,86 @@
+package io.reactivelock.quarkus.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import java.lang.reflect.Method;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class NameTemplateTest {
+    private static final Method SHIP = Fixtures.method(Shipping.class, "ship");
+
+    interface Shipping {
+        void ship(String sku, Order order, Size size);
+    }
+
+    record Order(long id, @Nullable Customer customer) {}
+
+    interface Named<T> {
+        T getName();
+    }
+
+    static class Customer implements Named<String> {
+        public int region = 3;
+
+        @Override
+        public String getName() {
+            return "ann";
+        }
+    }
+
+    enum Size {
+        SMALL;
+
+        @Override
+        public String toString() {
+            return "a translated label";
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "job:report, job:report, job:report",
+        "item:{sku}, item:{size}$1, item",
+        "order/{order.id}/{size}, order/7/SMALL, order",
+        "{order.customer.name}, ann, {order.customer.name}",
+        "region-{order.customer.region}-stock, region-3-stock, region"
+    })
+    void insertsArgumentsAsPlainText(String text, String name, String group) {
+        NameTemplate template = NameTemplate.of(text, SHIP);
+
+        assertThat(template.resolve(new Object[] {"{size}$1", new Order(7, new Customer()), Size.SMALL}))
+                .isEqualTo(name);
+        assertThat(template.group()).isEqualTo(group);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "' ', must look like",
+        "item:{sku, must look like",
+        "item:#{sku}, must look like",
+        "item:#{#sku}, must look like",
+        "item:#sku, must look like",
+        "item:${sku}, must look like",
+        "item:{id}, names none of the parameters",
+        "item:{order}, has the type Order",
+        "item:{order.sku}, has no public property"
+    })
+    void rejectsAWrongTemplate(String text, String reason) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> NameTemplate.of(text, SHIP))
+                .withMessageContaining(reason);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{sku}", "{order.customer.name}"})
+    void rejectsANullValue(String text) {
+        NameTemplate template = NameTemplate.of(text, SHIP);
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> template.resolve(new Object[] {null, new Order(7, null), null}))
+                .withMessage(text + " in a lock name must not be null");
+    }
+}

@@ -1,0 +1,76 @@
+package io.reactivelock.quarkus.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.lettuce.core.RedisURI;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SettingsTest {
+    @Test
+    void changesNothingInAProductionDatabaseByDefault() {
+        Settings settings = Fixtures.settings();
+
+        assertThat(settings.initializesSchema).isFalse();
+        assertThat(settings.storesLocksInDatabase).isFalse();
+        assertThat(settings.cleanupAge).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "store, memory, must be jdbc or redis",
+        "initialize-schema, true, must be always or never",
+        "defaults.lease-time, 1ms, 10ms",
+        "defaults.wait-time, long, a duration such as 30s",
+        "web.retry-after, 0, more than 0",
+        "fencing.cleanup-age, 30, but was 30s"
+    })
+    void namesThePropertyOfAWrongValue(String key, String value, String rule) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Fixtures.settings("reactive-lock." + key + "=" + value))
+                .withMessageContainingAll("reactive-lock." + key, rule);
+    }
+
+    @Test
+    void findsUnknownKeys() {
+        Settings settings = Fixtures.settings(
+                "reactive-lock.lease-time=5s",
+                "reactive-lock.key-prefix=shop",
+                "reactive-lock.fencing.enforce.item=sku");
+
+        assertThat(settings.unknownKeys).containsExactly("reactive-lock.lease-time");
+        assertThat(settings.enforcedTables).isEqualTo(Map.of("item", "sku"));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"redis://localhost:7000/2, separate", "redis://:inline@localhost:7000/2, inline"})
+    void usesTheRedisOfTheApplication(String host, String password) {
+        RedisURI uri = LockBeans.applicationRedis(
+                Fixtures.settings("quarkus.redis.hosts=" + host, "quarkus.redis.password=separate"));
+
+        assertThat(uri.getPort()).isEqualTo(7000);
+        assertThat(uri.getDatabase()).isEqualTo(2);
+        assertThat(uri.getCredentialsProvider().resolveCredentials().block().getPassword())
+                .isEqualTo(password.toCharArray());
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"client-type=sentinel", "tls.enabled=true", "tls-configuration-name=internal"})
+    void rejectsRedisSettingsThatItWouldIgnore(String property) {
+        Settings settings = Fixtures.settings("quarkus.redis.hosts=redis://localhost", "quarkus.redis." + property);
+
+        assertThatThrownBy(() -> LockBeans.applicationRedis(settings))
+                .hasMessageContaining("set reactive-lock.redis.url");
+    }
+
+    @Test
+    void neverGuessesAStore() {
+        assertThatThrownBy(() -> LockBeans.applicationRedis(Fixtures.settings()))
+                .hasMessageContaining("reactive-lock.store=jdbc");
+    }
+}
