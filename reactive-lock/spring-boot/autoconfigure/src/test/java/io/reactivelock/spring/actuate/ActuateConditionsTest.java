@@ -1,5 +1,6 @@
 package io.reactivelock.spring.actuate;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -22,7 +23,6 @@ import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import java.time.Duration;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.actuate.endpoint.SanitizableData;
@@ -39,7 +39,6 @@ import reactor.core.publisher.Mono;
 
 /** Checks the conditions under which meters, observations, health and the endpoint are configured. */
 class ActuateConditionsTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest ITEM = LockRequest.of("item:42");
 
     private final ApplicationContextRunner plain = new ApplicationContextRunner()

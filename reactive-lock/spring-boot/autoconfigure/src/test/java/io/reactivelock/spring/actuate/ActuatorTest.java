@@ -1,5 +1,6 @@
 package io.reactivelock.spring.actuate;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.core.instrument.MeterRegistry;
@@ -35,8 +36,6 @@ import tools.jackson.databind.json.JsonMapper;
 @DisplayName("An application's actuator")
 @Tag("full")
 class ActuatorTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private static ConfigurableApplicationContext context;
     private static String actuator;
     private static WebTestClient web;

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.actuate;
 
+import org.junit.jupiter.api.AutoClose;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -23,6 +23,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class LockActivityTest {
     private static final LockRequest JOB = LockRequest.of("nightly:report").holdAtLeast(ofSeconds(30));
 
+    @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
     private final LockActivity activity = new LockActivity(time);
@@ -32,11 +33,6 @@ class LockActivityTest {
     private LockClient client(LockObserver observer) {
         return LockClient.create(
                 server, LockClientOptions.defaults().scheduler(time).observer(observer));
-    }
-
-    @AfterEach
-    void dispose() {
-        time.dispose();
     }
 
     private Disposable acquire(String name) {

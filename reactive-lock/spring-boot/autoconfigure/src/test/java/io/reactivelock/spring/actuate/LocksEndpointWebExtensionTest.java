@@ -1,7 +1,8 @@
 package io.reactivelock.spring.actuate;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.reactivelock.DelegatingLockClient;
 import io.reactivelock.LockClient;
@@ -28,8 +29,6 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 class LocksEndpointWebExtensionTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final LockActivity activity = new LockActivity(Schedulers.parallel());
     private final LockClient locks = LockClient.create(
             InMemoryLockBackend.create(), LockClientOptions.defaults().observer(activity));
@@ -132,7 +131,7 @@ class LocksEndpointWebExtensionTest {
     }
 
     private LocksEndpoint.JobDescriptor readJob(Show show) {
-        return await().atMost(PATIENCE)
+        return polling()
                 .until(
                         () -> showing(show).locks(SecurityContext.NONE).jobs().get(0),
                         LocksEndpoint.JobDescriptor::lastRunKnown);

@@ -1,5 +1,7 @@
 package io.reactivelock.spring.actuate;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.ConnectionFactories;
@@ -27,7 +29,6 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -64,7 +65,6 @@ import tools.jackson.databind.json.JsonMapper;
 @DisplayName("The web page of the locks endpoint")
 @Tag("nightly")
 class LocksPageTest {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final String PATH = "/actuator/locks";
     static final String SHOWN = "management.endpoint.locks.show-values=always";
     static final String UNRESTRICTED = "management.endpoint.locks.access=UNRESTRICTED";
@@ -275,9 +275,7 @@ class LocksPageTest {
                 .withPropertyValues(SHOWN)
                 .run(context -> {
                     Lease lease = acquire(context, "item:1");
-                    Awaitility.await()
-                            .atMost(PATIENCE)
-                            .until(() -> log.getAll().contains("description was not stored"));
+                    waitUntil(() -> log.getAll().contains("description was not stored"));
 
                     lookUp(context, "item:1").isOk();
                     assertThat(lease.release().block(PATIENCE)).isTrue();

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.actuate;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.actuate.LocksPageTest.ALLOWED;
-import static io.reactivelock.spring.actuate.LocksPageTest.PATIENCE;
 import static io.reactivelock.spring.actuate.LocksPageTest.UNRESTRICTED;
 import static io.reactivelock.spring.actuate.LocksPageTest.setting;
 import static org.assertj.core.api.Assertions.assertThat;

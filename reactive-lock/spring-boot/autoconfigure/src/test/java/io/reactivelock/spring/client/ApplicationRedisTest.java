@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.client.StartFailures.find;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -413,7 +414,7 @@ class ApplicationRedisTest {
 
     private static void assertCredentials(RedisURI uri, @Nullable String user, String password) {
         RedisCredentials credentials = Objects.requireNonNull(
-                uri.getCredentialsProvider().resolveCredentials().block(Duration.ofMinutes(2)));
+                uri.getCredentialsProvider().resolveCredentials().block(PATIENCE));
         assertThat(credentials.getUsername()).isEqualTo(user);
         assertThat(credentials.getPassword()).isEqualTo(password.toCharArray());
     }

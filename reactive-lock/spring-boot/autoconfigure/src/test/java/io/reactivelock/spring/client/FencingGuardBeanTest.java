@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.client.StartFailures.find;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -48,8 +49,6 @@ import org.springframework.r2dbc.core.DatabaseClient;
 @DisplayName("The guard's bean")
 @Tag("full")
 class FencingGuardBeanTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final String schema = "t" + UUID.randomUUID().toString().replace("-", "");
     private ApplicationContextRunner runner;
 

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -51,7 +52,6 @@ import reactor.util.retry.Retry;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
 class GuardUseTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final PostgresServer SERVER = PostgresServer.shared();
 
     private final String schema = "t" + UUID.randomUUID().toString().replace("-", "");

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockClient;
@@ -10,7 +11,6 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.LockClientCustomizer;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.lang.reflect.Proxy;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -25,8 +25,6 @@ import reactor.core.publisher.Mono;
 
 @DisplayName("The client's bean")
 class LockClientBeanTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(ReactiveLockAutoConfiguration.class))
             .withBean(LockBackend.class, InMemoryLockBackend::create);

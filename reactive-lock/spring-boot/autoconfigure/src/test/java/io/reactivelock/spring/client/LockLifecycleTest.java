@@ -1,5 +1,7 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -14,7 +16,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.testservers.Ports;
 import io.reactivelock.testservers.RedisServer;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -49,8 +50,6 @@ import reactor.core.publisher.Mono;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
 class LockLifecycleTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private static RedisServer server;
     private static RedisClient admin;
 
@@ -165,10 +164,7 @@ class LockLifecycleTest {
             waiter = locks.acquire(LockRequest.of("item:1").waitTime(PATIENCE)).toFuture();
             application.getBean(LockingApplication.class).queued.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
             // a local waiter joins the server's queue after a while
-            Mono.fromCallable(this::locksOnServer)
-                    .filter(keys -> keys.size() == 3)
-                    .repeatWhenEmpty(looks -> looks.delayElements(Duration.ofMillis(20)))
-                    .block(PATIENCE);
+            waitUntil(() -> locksOnServer().size() == 3);
         }
 
         assertThat(locksOnServer()).isEmpty();

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.client.StartFailures.find;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -13,7 +14,6 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.Ports;
-import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -68,7 +68,7 @@ class MySqlConditionsTest {
                 .withPropertyValues("reactive-lock.initialize-schema=always")
                 .run(context -> {
                     assertThat(context).getBean(LockBackend.class).isInstanceOf(RedisLockBackend.class);
-                    assertThat(context.getBean(GuardIfUsed.class).guard().blockOptional(Duration.ofMinutes(2)))
+                    assertThat(context.getBean(GuardIfUsed.class).guard().blockOptional(PATIENCE))
                             .isEmpty();
                     assertThat(action(catchThrowable(() -> context.getBean(FencingGuard.class))))
                             .contains("Add the dependency io.reactivelock:fencing-guard-mysql.");

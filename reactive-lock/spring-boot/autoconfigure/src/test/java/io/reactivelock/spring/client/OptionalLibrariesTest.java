@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -69,7 +70,6 @@ import reactor.core.publisher.Mono;
 @DisplayName("Without optional libraries")
 @Tag("nightly")
 class OptionalLibrariesTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String MODULE = "io.reactivelock.spring.";
 
     private static final List<String> ALL_BUT_WEBFLUX = List.of(

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.client.StartFailures.find;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,7 +23,6 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.redis.LockRedisClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
-import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -45,7 +45,6 @@ import reactor.core.publisher.Mono;
 @DisplayName("Locks in the application's PostgreSQL")
 @Tag("full")
 class PostgresLockBeanTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final LockRequest ITEM = LockRequest.of("item:1").waitTime(PATIENCE);
 
     /** Lets each transaction that changes a lock, a fence or a sale leave its id behind. */

@@ -1,10 +1,10 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.LockProfiles;
-import java.time.Duration;
 import org.springframework.boot.SpringApplication;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
@@ -29,7 +29,7 @@ class PreparedApplication {
             context.getBean(R2dbcFencingGuard.class);
             String held = context.getBean(LockClient.class)
                     .withLock(request, lease -> Mono.just("held for " + request.leaseTime() + ": " + lease.isValid()))
-                    .block(Duration.ofMinutes(2));
+                    .block(PATIENCE);
             System.out.println(held);
         }
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -30,8 +31,6 @@ import reactor.core.publisher.Mono;
 @DisplayName("Locks configured by the application's settings")
 @Tag("nightly")
 class RedisTopologiesTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(
                     SslAutoConfiguration.class,

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.springframework.jdbc.datasource.init.ScriptUtils.EOF_STATEMENT_SEPARATOR;
@@ -14,7 +15,6 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.testservers.PostgresServer;
-import java.time.Duration;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
@@ -30,7 +30,6 @@ import org.springframework.jdbc.datasource.init.ResourceDatabasePopulator;
 /** The runners behind {@code spring.sql.init} remove the comments and line breaks of the PostgreSQL scripts. */
 @Tag("full")
 class ScriptRunnerTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final Resource GUARD = new ClassPathResource("io/reactivelock/fencing/postgresql/fencing_guard.sql");
     private static final Resource LOCKS = new ClassPathResource("io/reactivelock/postgresql/reactive_lock.sql");
     private static final String INSERT = "INSERT INTO sale VALUES ('apple')";

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -12,7 +13,6 @@ import io.reactivelock.shedlock.ReactiveLockProvider;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
-import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
@@ -139,7 +139,7 @@ class ShedLockJobTest {
         database.run(context -> DatabaseClient.create(context.getBean(ConnectionFactory.class))
                 .sql("CREATE SCHEMA " + id)
                 .then()
-                .block(Duration.ofMinutes(2)));
+                .block(PATIENCE));
         runsOnOneInstance(
                 database.withPropertyValues(
                         "spring.r2dbc.properties.schema=" + id, "reactive-lock.postgresql.initialize-schema=always"),

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.client;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -179,7 +180,7 @@ class StartFailureTest {
             DatabaseClient.create(ConnectionFactories.get(server.r2dbcUrl()))
                     .sql(sql)
                     .then()
-                    .block(Duration.ofMinutes(2));
+                    .block(PATIENCE);
         }
         return new String[] {
             "spring.r2dbc.url=r2dbc:postgresql://" + server.host() + ":" + server.port() + "/" + server.database(),

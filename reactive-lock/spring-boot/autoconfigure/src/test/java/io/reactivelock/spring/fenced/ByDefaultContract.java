@@ -1,7 +1,8 @@
 package io.reactivelock.spring.fenced;
 
-import static io.reactivelock.spring.fenced.FencedShop.PATIENCE;
-import static io.reactivelock.spring.fenced.FencedShop.get;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -349,10 +350,7 @@ abstract class ByDefaultContract {
 
         count().contextWrite(ended).block(PATIENCE);
 
-        Flux.interval(Duration.ofMillis(50))
-                .onBackpressureDrop()
-                .any(tick -> pool.acquiredSize() == 0)
-                .block(PATIENCE);
+        waitUntil(() -> pool.acquiredSize() == 0);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.fenced;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.testservers.PostgresServer;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +15,7 @@ class ByDefaultTest extends ByDefaultContract {
         DatabaseClient.create(ConnectionFactories.get(url))
                 .sql("CREATE SCHEMA " + schema)
                 .then()
-                .block(FencedShop.PATIENCE);
+                .block(PATIENCE);
         return url + (url.contains("?") ? "&" : "?") + "schema=" + schema;
     }
 }

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.fenced;
 
-import static io.reactivelock.spring.fenced.FencedShop.PATIENCE;
-import static io.reactivelock.spring.fenced.FencedShop.get;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.spring.fenced.FencedShop.request;
 import static io.reactivelock.spring.fenced.FencedShop.sku;
 import static org.assertj.core.api.Assertions.assertThat;

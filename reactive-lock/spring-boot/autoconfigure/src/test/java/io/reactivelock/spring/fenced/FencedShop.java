@@ -1,5 +1,7 @@
 package io.reactivelock.spring.fenced;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -16,10 +18,8 @@ import io.reactivelock.spring.Fenced;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivex.rxjava3.core.Observable;
-import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -54,7 +54,6 @@ import reactor.core.scheduler.Schedulers;
 
 /** A shop whose tables are enforced, so every stored write has passed the guard. */
 final class FencedShop implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     static final int POOL = 6;
 
     private static final String ADD = "UPDATE fenced_item SET units = units + :n, version = version + 1 WHERE sku ";
@@ -155,9 +154,6 @@ final class FencedShop implements AutoCloseable {
         return guard.advance(lease.name(), new FencingToken(lease.token().value() + 1, new Holder(1, 1)));
     }
 
-    static <T> T get(Mono<T> value) {
-        return Objects.requireNonNull(value.block(PATIENCE));
-    }
 
     int units(String sku) {
         return get(unfenced.findById(sku).map(item -> item.units).defaultIfEmpty(-1));

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.fenced;
 
-import static io.reactivelock.spring.fenced.FencedShop.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import static io.reactivelock.Waiting.waitUntil;
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -35,7 +36,7 @@ final class HeldTimers implements AutoCloseable {
 
     /** Waits for a timer, and fires it. */
     void expire() {
-        RunningTill.await(() -> !held.isEmpty());
+        waitUntil(() -> !held.isEmpty());
         real.schedule(held.remove());
     }
 

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.idempotency;
 
-import static io.reactivelock.spring.idempotency.RunningTill.PATIENCE;
-import static io.reactivelock.spring.idempotency.RunningTill.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -79,7 +79,7 @@ class IdempotencyFaultsTest {
                     .add(sleeping.id)
                     .then(hasty.sql.sql("SELECT pg_sleep(3600)").then()));
             var asleep = sleeping.start(sleeping.requestTo(hasty));
-            await(() -> exists("pg_stat_activity WHERE wait_event = 'PgSleep' AND query LIKE '%pg_sleep(3600)%'"));
+            waitUntil(() -> exists("pg_stat_activity WHERE wait_event = 'PgSleep' AND query LIKE '%pg_sleep(3600)%'"));
             timeLimit.expire();
             assertThat(asleep.join().body()).contains("not complete within 7m");
             assertRunsAgain(sleeping);
@@ -110,7 +110,7 @@ class IdempotencyFaultsTest {
                     .then(hasty.sql.sql("SELECT 1").then())
                     .then(late.doOnCancel(() -> stopped.complete(null))));
             var crossed = crossing.start(crossing.requestTo(hasty));
-            await(leaving::isDone);
+            waitUntil(leaving::isDone);
             timeLimit.expire();
             assertThat(crossed.join().statusCode()).isEqualTo(503);
             assertRunsAgain(crossing);
@@ -140,7 +140,7 @@ class IdempotencyFaultsTest {
             })));
             var first = order.start(order.requestTo(silent));
             // on a slow machine, the server's timer can end the transaction before the pause, with the same outcome
-            await(() -> paused.isDone() || first.isDone());
+            waitUntil(() -> paused.isDone() || first.isDone());
 
             assertRunsAgain(order);
             proxy.heal();
@@ -169,7 +169,7 @@ class IdempotencyFaultsTest {
                     .thenReturn("paid"));
 
             var first = order.start(order.requestTo(cutOff));
-            await(() -> exists("pg_locks WHERE locktype = 'advisory' AND objid = 360036 AND NOT granted"));
+            waitUntil(() -> exists("pg_locks WHERE locktype = 'advisory' AND objid = 360036 AND NOT granted"));
             assertThat(first).isNotDone();
             proxy.dropClient(Cut.RESET);
             assertThat(first.join().statusCode()).isEqualTo(503);
@@ -213,7 +213,7 @@ class IdempotencyFaultsTest {
             forgetful.context.restart();
 
             assertThat(order.send().body()).isEqualTo("paid");
-            await(() -> !exists("fencing_guard_operation WHERE resource = 'forgetful'"));
+            waitUntil(() -> !exists("fencing_guard_operation WHERE resource = 'forgetful'"));
             assertThat(isReplay(order.send())).isFalse();
         }
     }

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
-import static io.reactivelock.spring.idempotency.RunningTill.await;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spring.idempotency.RunningTill.Order;
@@ -74,7 +74,7 @@ class IdempotencyOnMySqlTest implements TransactionContract, HandlerTable {
             }
             sql.execute("INSERT INTO sale VALUES ('" + order.id + "b')");
             var first = order.start(order.request());
-            await(written::isDone);
+            waitUntil(written::isDone);
             sql.execute("INSERT INTO sale VALUES ('" + order.id + "a')");
             rival.rollback();
             assertThat(first.join().statusCode()).isEqualTo(status == 200 ? 500 : status);

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.idempotency;
 
-import static io.reactivelock.spring.idempotency.RunningTill.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
 import static io.reactivelock.spring.idempotency.TransactionContract.assertReplay;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -185,7 +186,7 @@ class IdempotencyTest implements TransactionContract {
 
     private Socket raw(String rest) throws IOException {
         Socket socket = new Socket("localhost", till.port());
-        socket.setSoTimeout((int) RunningTill.PATIENCE.toMillis());
+        socket.setSoTimeout((int) PATIENCE.toMillis());
         String head = "POST " + order.path + " HTTP/1.1\r\nHost: localhost\r\nIdempotency-Key: " + order.id + "\r\n";
         socket.getOutputStream().write((head + rest).getBytes(UTF_8));
         return socket;
@@ -274,9 +275,9 @@ class IdempotencyTest implements TransactionContract {
         order.handle(exchange -> gone.asMono().then(order.write("row")).thenReturn("paid"));
 
         Socket socket = raw("Content-Length: 0\r\n\r\n");
-        await(() -> order.runs.get() == 1);
+        waitUntil(() -> order.runs.get() == 1);
         socket.close();
-        await(cancelled::isDone);
+        waitUntil(cancelled::isDone);
         gone.tryEmitEmpty();
 
         assertThat(isReplay(order.sendUntilFree())).isTrue();
@@ -297,9 +298,9 @@ class IdempotencyTest implements TransactionContract {
                 .then(order.runs.get() == 1 ? Mono.never() : Mono.just("paid")));
 
         Socket socket = raw("Content-Length: 0\r\n\r\n");
-        await(written::isDone);
+        waitUntil(written::isDone);
         socket.close();
-        await(() -> !outcomes.isEmpty());
+        waitUntil(() -> !outcomes.isEmpty());
 
         assertThat(outcomes).containsExactly(TransactionSynchronization.STATUS_ROLLED_BACK);
         assertThat(order.sendUntilFree().body()).isEqualTo("paid");

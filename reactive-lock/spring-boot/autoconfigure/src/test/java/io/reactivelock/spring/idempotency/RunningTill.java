@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.testservers.PostgresServer;
 import java.net.URI;
@@ -7,25 +8,20 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.net.http.HttpResponse;
-import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.web.server.ServerWebExchange;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** A {@link Till} behind a real HTTP server, and its client. */
 final class RunningTill implements AutoCloseable {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final HttpClient HTTP =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
@@ -72,13 +68,6 @@ final class RunningTill implements AutoCloseable {
         return url + (url.contains("?") ? "&" : "?") + "schema=" + schema;
     }
 
-    static void await(BooleanSupplier condition) {
-        Flux.interval(Duration.ZERO, Duration.ofMillis(20))
-                .onBackpressureDrop()
-                .publishOn(Schedulers.boundedElastic(), 1)
-                .filter(tick -> condition.getAsBoolean())
-                .blockFirst(PATIENCE);
-    }
 
     static boolean isReplay(HttpResponse<?> response) {
         return response.headers().allValues("Idempotent-Replayed").equals(List.of("true"));

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
-import static io.reactivelock.spring.idempotency.RunningTill.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.idempotency;
 
-import static io.reactivelock.spring.idempotency.RunningTill.PATIENCE;
-import static io.reactivelock.spring.idempotency.RunningTill.await;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -151,7 +151,7 @@ class WithAndWithoutKeyTest implements HandlerTable {
         slow.forEach(each -> each.handle(exchange ->
                 service.asMono().then(till.books.apart(each.write("audit"))).thenReturn("paid")));
         var responses = slow.stream().map(each -> each.start(each.request())).toList();
-        await(() -> slow.stream().mapToInt(each -> each.runs.get()).sum() >= 4);
+        waitUntil(() -> slow.stream().mapToInt(each -> each.runs.get()).sum() >= 4);
 
         assertThat(isReplay(order.send())).isTrue();
         assertThat(order.rows()).isEmpty();
@@ -166,7 +166,7 @@ class WithAndWithoutKeyTest implements HandlerTable {
         order.handle(exchange -> Mono.just("paid"));
         String large = "x".repeat(1_000_000);
         List<Socket> two = List.of(announce(large.length()), announce(large.length()));
-        await(() -> two.stream().anyMatch(WithAndWithoutKeyTest::isAnswered));
+        waitUntil(() -> two.stream().anyMatch(WithAndWithoutKeyTest::isAnswered));
         Socket refused = two.stream()
                 .filter(WithAndWithoutKeyTest::isAnswered)
                 .findFirst()
@@ -176,7 +176,7 @@ class WithAndWithoutKeyTest implements HandlerTable {
         for (Socket socket : two) {
             socket.close();
         }
-        await(() -> order.send(order.request("text/plain", large)).statusCode() == 200);
+        waitUntil(() -> order.send(order.request("text/plain", large)).statusCode() == 200);
     }
 
     private Socket announce(int length) throws IOException {

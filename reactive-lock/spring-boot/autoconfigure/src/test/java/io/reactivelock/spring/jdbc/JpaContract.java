@@ -1,8 +1,9 @@
 package io.reactivelock.spring.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.Lease;
@@ -49,8 +50,6 @@ import reactor.core.scheduler.Schedulers;
 /** Blocking methods with JPA, whose locks and fences are in the application's database. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class JpaContract {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
-
     ConfigurableApplicationContext context;
     Sales sales;
 
@@ -135,7 +134,7 @@ abstract class JpaContract {
 
     private void awaitASaleByTheLeader() {
         String sku = newItem();
-        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
+        polling().ignoreExceptions().untilAsserted(() -> {
             sales.sellAsLeader(sku, () -> {});
             assertThat(sold(sku)).isOne();
         });

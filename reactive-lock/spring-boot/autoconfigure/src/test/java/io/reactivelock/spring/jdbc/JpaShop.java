@@ -1,5 +1,6 @@
 package io.reactivelock.spring.jdbc;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
 import io.reactivelock.shedlock.ReactiveLockProvider;
@@ -38,7 +39,7 @@ class JpaShop {
         HikariDataSource pool = new HikariDataSource();
         pool.setJdbcUrl(environment.getRequiredProperty("url"));
         pool.setMaximumPoolSize(POOL_SIZE);
-        pool.setConnectionTimeout(JpaContract.PATIENCE.toMillis());
+        pool.setConnectionTimeout(PATIENCE.toMillis());
         return pool;
     }
 

@@ -1,8 +1,8 @@
 package io.reactivelock.spring.locked;
 
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.reactivelock.Lease;
 import io.reactivelock.blocking.HeldLock;
@@ -66,8 +66,7 @@ class JobShutdownTest {
                     Thread shutdown = new Thread(context::close);
                     shutdown.start();
                     try {
-                        await().atMost(PATIENCE)
-                                .until(() ->
+                        waitUntil(() ->
                                         !shutdown.isAlive() || LeaderShutdownTest.isWaitingIn(shutdown, "stopBeans"));
                         assertThat(lease.isValid()).as("the lock is still held").isTrue();
                         assertThat(call(jobs, !isReactive)).as("the other job").isEmpty();

@@ -1,8 +1,8 @@
 package io.reactivelock.spring.locked;
 
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.reactivelock.Lease;
 import io.reactivelock.blocking.HeldLock;
@@ -146,8 +146,7 @@ class LeaderShutdownTest {
                     Thread shutdown = new Thread(context::close);
                     shutdown.start();
                     try {
-                        await().atMost(PATIENCE)
-                                .until(() -> !shutdown.isAlive() || isWaitingIn(shutdown, waitingMethod));
+                        waitUntil(() -> !shutdown.isAlive() || isWaitingIn(shutdown, waitingMethod));
                         assertThat(term.isValid()).as("the lock is still held").isTrue();
                         assertThat(probe.blocking()).as("a new call").isEmpty();
                     } finally {

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
@@ -23,8 +24,6 @@ import reactor.core.publisher.Mono;
 
 /** Small applications with locks in memory. */
 public final class LockedContexts {
-    public static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private LockedContexts() {}
 
     public static ApplicationContextRunner withoutLocks() {

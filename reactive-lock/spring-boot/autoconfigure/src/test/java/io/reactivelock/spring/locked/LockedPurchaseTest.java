@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
@@ -16,7 +17,6 @@ import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.Locked.Fencing;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -43,7 +43,6 @@ import reactor.core.publisher.Sinks;
 @DisplayName("@Locked around @Transactional, on Redis and PostgreSQL")
 @Tag("nightly")
 class LockedPurchaseTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final int BUYERS = 80;
     private static final int STOCK = 30;
 

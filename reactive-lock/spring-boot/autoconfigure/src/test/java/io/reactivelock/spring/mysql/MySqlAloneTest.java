@@ -1,5 +1,6 @@
 package io.reactivelock.spring.mysql;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -10,7 +11,6 @@ import java.io.File;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -64,8 +64,7 @@ class MySqlAloneTest {
 
     /** A user's program, for a class loader of its own. */
     public static final class Sales {
-        private static final Duration PATIENCE = Duration.ofMinutes(2);
-
+    
         private Sales() {}
 
         /** Starts the shop, sells one unit, and fails after a second sale. */

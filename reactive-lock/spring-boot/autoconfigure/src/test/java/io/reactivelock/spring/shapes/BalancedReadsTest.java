@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -129,19 +130,19 @@ class BalancedReadsTest {
                                 return reads.create().flatMap(second -> Mono.from(second.close()));
                             },
                             io.r2dbc.spi.Connection::close)
-                    .block(Site.PATIENCE);
+                    .block(PATIENCE);
             Flux<Long> twoReads =
                     R2dbcShop.asTenant("reads", shop.number(COUNT)).repeat(1);
-            assertThat(twoReads.collectList().block(Site.PATIENCE)).containsExactlyInAnyOrder(1L, 0L);
+            assertThat(twoReads.collectList().block(PATIENCE)).containsExactlyInAnyOrder(1L, 0L);
             List<Long> seen = new ArrayList<>();
 
             assertThatThrownBy(() -> shop.sales()
                             .locked(Site.newSku(), twoReads.doOnNext(seen::add).then())
-                            .block(Site.PATIENCE))
+                            .block(PATIENCE))
                     .hasStackTraceContaining("has not caught up");
 
             assertThat(seen).doesNotContain(0L);
-            reads.disposeLater().block(Site.PATIENCE);
+            reads.disposeLater().block(PATIENCE);
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -55,7 +56,7 @@ class DevelopmentTest {
                     .isNotNull();
             assertThatThrownBy(() -> context.getBean(LockClient.class)
                             .acquire(LockRequest.of("a"))
-                            .block(Site.PATIENCE))
+                            .block(PATIENCE))
                     .hasMessageContaining("reactive-lock.store=memory");
         }
     }
@@ -85,7 +86,7 @@ class DevelopmentTest {
                 "reactive-lock.store=memory")) {
             assertThat(context.getBean(LockClient.class)
                             .tryWithLock(LockRequest.of("a"), lease -> Mono.just(1))
-                            .block(Site.PATIENCE))
+                            .block(PATIENCE))
                     .isOne();
         }
     }

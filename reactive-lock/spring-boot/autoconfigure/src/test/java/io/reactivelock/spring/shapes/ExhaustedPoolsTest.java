@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -94,14 +95,14 @@ class ExhaustedPoolsTest {
                         },
                         PROPERTIES);
             }
-            io.r2dbc.spi.Connection only = Objects.requireNonNull(small.create().block(Site.PATIENCE));
+            io.r2dbc.spi.Connection only = Objects.requireNonNull(small.create().block(PATIENCE));
             Mono<Void> sale = shop.sales().locked(sku, R2dbcShop.asTenant("b", shop.sale("plain", sku)));
 
-            assertThatThrownBy(() -> sale.block(Site.PATIENCE)).hasStackTraceContaining(GIVEN_UP);
+            assertThatThrownBy(() -> sale.block(PATIENCE)).hasStackTraceContaining(GIVEN_UP);
 
-            Mono.from(only.close()).block(Site.PATIENCE);
+            Mono.from(only.close()).block(PATIENCE);
         } finally {
-            small.disposeLater().block(Site.PATIENCE);
+            small.disposeLater().block(PATIENCE);
         }
     }
 }

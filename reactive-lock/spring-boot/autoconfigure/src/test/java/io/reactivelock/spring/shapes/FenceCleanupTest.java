@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,12 +9,10 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.spring.Locked;
-import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -24,8 +24,6 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
-import reactor.core.publisher.Flux;
-import reactor.core.scheduler.Schedulers;
 
 /** Tests {@code reactive-lock.fencing.cleanup-age} on both drivers. (E19) */
 @ExtendWith(OutputCaptureExtension.class)
@@ -35,6 +33,7 @@ class FenceCleanupTest {
     private static final String MEMORY = "reactive-lock.store=memory";
     private static final String FENCES = "SELECT count(*) FROM fencing_guard WHERE resource LIKE 'order:%'";
 
+    @AutoClose
     private final JdbcShop shop = new JdbcShop();
 
     enum Driver {
@@ -45,11 +44,6 @@ class FenceCleanupTest {
     static class Export {
         @Locked(name = "export", maxHold = "${export.hold:1m}")
         public void run() {}
-    }
-
-    @AfterEach
-    void stop() {
-        shop.close();
     }
 
     @ParameterizedTest
@@ -163,9 +157,7 @@ class FenceCleanupTest {
             BooleanSupplier isDone, Consumer<GenericApplicationContext> beans, String... settings) {
         ConfigurableApplicationContext context = Applications.start(beans, settings);
         try (context) {
-            Flux.interval(Duration.ofMillis(50), Schedulers.boundedElastic())
-                    .filter(tick -> isDone.getAsBoolean())
-                    .blockFirst(Site.PATIENCE);
+            waitUntil(isDone::getAsBoolean);
         }
     }
 }

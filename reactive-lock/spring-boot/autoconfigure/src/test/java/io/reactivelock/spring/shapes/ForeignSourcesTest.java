@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,7 +17,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -29,14 +30,10 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** Sources of other libraries that own the transaction, or that parse each statement. */
 @Tag("nightly")
 class ForeignSourcesTest {
+    @AutoClose
     private final JdbcShop shop = new JdbcShop();
     private final Site main = Site.shared("main");
     private final String sku = Site.newSku();
-
-    @AfterEach
-    void stop() {
-        shop.close();
-    }
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -132,7 +129,7 @@ class ForeignSourcesTest {
                     .hasMessageContaining("a variable of type DataSource");
             assertThatNoException()
                     .isThrownBy(
-                            () -> pool.getConnection(Site.PATIENCE.toMillis()).close());
+                            () -> pool.getConnection(PATIENCE.toMillis()).close());
         });
 
         assertThat(output).containsOnlyOnce("borrows a DruidPooledConnection from the pool 'dataSource'");

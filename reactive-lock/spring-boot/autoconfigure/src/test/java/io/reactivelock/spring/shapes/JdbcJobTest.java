@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -12,7 +14,6 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,7 @@ import org.springframework.transaction.annotation.Transactional;
 /** A blocking job whose locks are outside its database, so that the grant does not advance the fence. */
 @Tag("full")
 class JdbcJobTest {
+    @AutoClose
     private final JdbcShop shop = new JdbcShop(Report.class);
     private final Site main = Site.shared("main");
     private final String sku = Site.newSku();
@@ -34,11 +36,6 @@ class JdbcJobTest {
         public void write(Runnable work) {
             work.run();
         }
-    }
-
-    @AfterEach
-    void close() {
-        shop.close();
     }
 
     @Test
@@ -77,7 +74,7 @@ class JdbcJobTest {
                 "sku=" + sku);
         JdbcFencingGuard.create(main.driver())
                 .advance("job:" + sku, new FencingToken(1L << 60, new Holder(1, 1)))
-                .block(Site.PATIENCE);
+                .block(PATIENCE);
 
         shop.context().getBean(Report.class).write(shop.sale("plain", sku));
 

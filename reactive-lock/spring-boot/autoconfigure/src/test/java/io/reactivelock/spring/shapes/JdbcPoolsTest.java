@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -21,7 +23,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -40,14 +41,10 @@ import reactor.util.retry.Retry;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("nightly")
 class JdbcPoolsTest {
+    @AutoClose
     private final JdbcShop shop = new JdbcShop();
     private final Site main = Site.shared("main");
     private final String sku = Site.newSku();
-
-    @AfterEach
-    void stop() {
-        shop.close();
-    }
 
     private void startWithSecond(DataSource second, String... properties) {
         shop.start(
@@ -122,7 +119,7 @@ class JdbcPoolsTest {
         JdbcTemplate reports = shop.context().getBean(JdbcTemplate.class);
 
         assertThatThrownBy(() -> shop.sales().locked(sku, () -> {
-                    main.overtake(HeldLock.current().orElseThrow()).block(Site.PATIENCE);
+                    main.overtake(HeldLock.current().orElseThrow()).block(PATIENCE);
                     reports.update(Site.sale("plain", sku));
                 }))
                 .isInstanceOf(StaleTokenException.class);
@@ -196,10 +193,10 @@ class JdbcPoolsTest {
                     assertThatThrownBy(lockedRead::run).hasMessageContaining("has not caught up within 1s");
                     replica.execute("SELECT pg_wal_replay_resume()");
                     Mono.fromRunnable(lockedRead)
-                            .retryWhen(Retry.max(Site.PATIENCE.toSeconds())
+                            .retryWhen(Retry.max(PATIENCE.toSeconds())
                                     .filter(FencingGuardException.class::isInstance))
                             .subscribeOn(Schedulers.boundedElastic())
-                            .block(Site.PATIENCE);
+                            .block(PATIENCE);
                 } else {
                     lockedRead.run();
                 }

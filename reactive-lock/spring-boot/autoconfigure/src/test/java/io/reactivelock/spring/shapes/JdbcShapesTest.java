@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -39,7 +41,6 @@ import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTen
 import org.hibernate.engine.jdbc.connections.spi.MultiTenantConnectionProvider;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -66,6 +67,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 /** Each way to arrange pools on JDBC, with a valid holder, a stale holder and an enforced table. */
 @Tag("full")
 class JdbcShapesTest {
+    @AutoClose
     private final JdbcShop shop = new JdbcShop(Named.class);
     private Site main = Site.shared("main");
     private String[] settings = {};
@@ -116,11 +118,6 @@ class JdbcShapesTest {
         public void locked(String sku, Runnable work) {
             work.run();
         }
-    }
-
-    @AfterEach
-    void stop() {
-        shop.close();
     }
 
     private void start(Shape shape, Site other) {
@@ -330,7 +327,7 @@ class JdbcShapesTest {
 
     private void sellStale(Site site, String sku) {
         send.accept("SELECT count(*) FROM plain");
-        site.overtake(HeldLock.current().orElseThrow()).block(Site.PATIENCE);
+        site.overtake(HeldLock.current().orElseThrow()).block(PATIENCE);
         send.accept(site.ownSale("plain", sku));
     }
 

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.spring.Locked;
@@ -108,7 +109,7 @@ final class JdbcShop implements AutoCloseable {
         pool.setUsername(site.user());
         pool.setPassword(site.password());
         pool.setMinimumIdle(0);
-        pool.setConnectionTimeout(Site.PATIENCE.toMillis());
+        pool.setConnectionTimeout(PATIENCE.toMillis());
         pools.add(pool);
         return pool;
     }
@@ -159,7 +160,7 @@ final class JdbcShop implements AutoCloseable {
     Runnable staleSale(Site site, String sku) {
         return () -> {
             sql().queryForObject("SELECT count(*) FROM plain", Long.class);
-            site.overtake(HeldLock.current().orElseThrow()).block(Site.PATIENCE);
+            site.overtake(HeldLock.current().orElseThrow()).block(PATIENCE);
             sale("plain", sku).run();
         };
     }

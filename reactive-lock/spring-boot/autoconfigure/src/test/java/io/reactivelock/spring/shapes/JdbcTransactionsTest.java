@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -125,7 +126,7 @@ class JdbcTransactionsTest {
         String sku = Site.newSku();
 
         sales.locked(sku, () -> {
-            HeldLock.current().orElseThrow().release().block(Site.PATIENCE);
+            HeldLock.current().orElseThrow().release().block(PATIENCE);
             assertThatThrownBy(shop.sale("plain", sku)::run).hasMessageContaining("HeldLock.unfenced");
             HeldLock.unfenced(() -> shop.sql().update(Site.sale("plain", sku)));
         });
@@ -257,7 +258,7 @@ class JdbcTransactionsTest {
 
     private static void await(Future<?> task) {
         try {
-            task.get(Site.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+            task.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         } catch (InterruptedException | ExecutionException | TimeoutException e) {
             throw new IllegalStateException(e.getMessage(), e);
         }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -83,7 +84,7 @@ class NestedSnapshotsTest {
         }
 
         private static void onAnotherThread(Runnable task) {
-            Mono.fromFuture(CompletableFuture.runAsync(HeldLock.carrying(task))).block(Site.PATIENCE);
+            Mono.fromFuture(CompletableFuture.runAsync(HeldLock.carrying(task))).block(PATIENCE);
         }
     }
 
@@ -137,7 +138,7 @@ class NestedSnapshotsTest {
                             .then(guardedWrite(sku))
                             .then(sale));
 
-            sales.locked(sku, order.then(sales.locked(sku, order))).block(Site.PATIENCE);
+            sales.locked(sku, order.then(sales.locked(sku, order))).block(PATIENCE);
 
             assertThat(site.sold("plain", sku)).isEqualTo(2);
             assertThat(site.sold("strict", sku)).isEqualTo(8);
@@ -152,7 +153,7 @@ class NestedSnapshotsTest {
                             .contextWrite(inside -> Context.of(outside))
                             .then(sale)));
 
-            assertThatThrownBy(() -> shop.sales().locked(sku, both).block(Site.PATIENCE))
+            assertThatThrownBy(() -> shop.sales().locked(sku, both).block(PATIENCE))
                     .hasStackTraceContaining(OUTDATED);
         }
 
@@ -165,7 +166,7 @@ class NestedSnapshotsTest {
             Mono<Void> both =
                     order(sku, sale -> Mono.when(first, sale, Mono.fromRunnable(() -> isQueued.complete(true))));
 
-            assertThatThrownBy(() -> shop.sales().locked(sku, both).block(Site.PATIENCE))
+            assertThatThrownBy(() -> shop.sales().locked(sku, both).block(PATIENCE))
                     .hasStackTraceContaining(OUTDATED);
         }
     }

@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.shapes.R2dbcShop.asTenant;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -19,7 +21,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -38,6 +39,7 @@ import reactor.util.retry.Retry;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
 class R2dbcShapesTest {
+    @AutoClose
     private final R2dbcShop shop = new R2dbcShop();
     private final Site main = Site.shared("main");
 
@@ -56,11 +58,6 @@ class R2dbcShapesTest {
         TENANT_BEANS,
         TENANT_ADDED_LATER,
         TENANT_OF_AN_OWN_ROUTER
-    }
-
-    @AfterEach
-    void stop() {
-        shop.close();
     }
 
     private void start(Shape shape, Site other) {
@@ -107,18 +104,18 @@ class R2dbcShapesTest {
         Site written = shape.name().startsWith("TENANT") ? Site.shared("other") : main;
         start(shape, written);
         Sales sales = shop.sales();
-        sales.inTransaction(shop.sale("plain", Site.newSku())).block(Site.PATIENCE);
+        sales.inTransaction(shop.sale("plain", Site.newSku())).block(PATIENCE);
         // The tenant is chosen outside the lock, or inside it.
         for (BiFunction<String, Mono<Void>, Mono<Void>> method : List.<BiFunction<String, Mono<Void>, Mono<Void>>>of(
                 (sku, work) -> sales.locked(sku, asTenant("b", work)),
                 (sku, work) -> asTenant("b", sales.transactional(sku, work)))) {
             String sku = Site.newSku();
-            method.apply(sku, shop.sale("plain", sku)).block(Site.PATIENCE);
-            method.apply(sku, shop.sale("strict", sku)).block(Site.PATIENCE);
-            assertThatThrownBy(() -> asTenant("b", shop.sale("strict", sku)).block(Site.PATIENCE))
+            method.apply(sku, shop.sale("plain", sku)).block(PATIENCE);
+            method.apply(sku, shop.sale("strict", sku)).block(PATIENCE);
+            assertThatThrownBy(() -> asTenant("b", shop.sale("strict", sku)).block(PATIENCE))
                     .hasStackTraceContaining("did not pass the guard");
             assertThatThrownBy(() ->
-                            method.apply(sku, shop.staleSale(written, sku)).block(Site.PATIENCE))
+                            method.apply(sku, shop.staleSale(written, sku)).block(PATIENCE))
                     .hasStackTraceContaining("is stale");
 
             assertThat(written.sold("plain", sku)).isOne();
@@ -146,7 +143,7 @@ class R2dbcShapesTest {
         assertThat(output)
                 .contains("Not fenced: [connectionFactory[b]], because its database lacks the guard's schema");
 
-        shop.sales().locked("a", asTenant("b", shop.sale("plain", "a"))).block(Site.PATIENCE);
+        shop.sales().locked("a", asTenant("b", shop.sale("plain", "a"))).block(PATIENCE);
 
         assertThat(bare.sold("plain", "a")).isOne();
     }
@@ -169,8 +166,8 @@ class R2dbcShapesTest {
         String sku = Site.newSku();
         Mono<Void> stale = shop.sales().locked(sku, asTenant("b", shop.staleSale(other, sku)));
 
-        shop.sales().locked(sku, asTenant("b", shop.sale("plain", sku))).block(Site.PATIENCE);
-        assertThatThrownBy(() -> stale.block(Site.PATIENCE)).hasStackTraceContaining("is stale");
+        shop.sales().locked(sku, asTenant("b", shop.sale("plain", sku))).block(PATIENCE);
+        assertThatThrownBy(() -> stale.block(PATIENCE)).hasStackTraceContaining("is stale");
 
         assertThat(other.sold("plain", sku)).isOne();
     }
@@ -191,7 +188,7 @@ class R2dbcShapesTest {
         String sku = Site.newSku();
         shop.start(shop.pool(main), "reactive-lock.fencing.connections=false");
 
-        shop.sales().transactional(sku, shop.staleSale(main, sku)).block(Site.PATIENCE);
+        shop.sales().transactional(sku, shop.staleSale(main, sku)).block(PATIENCE);
 
         assertThat(main.sold("plain", sku)).isOne();
     }
@@ -212,16 +209,16 @@ class R2dbcShapesTest {
                                 "a",
                                 read.doOnNext(rows -> assertThat(rows).isOne()).then());
                 replica.execute("SELECT pg_wal_replay_pause()");
-                shop.sales().locked("a", shop.sale("plain", "a")).block(Site.PATIENCE);
+                shop.sales().locked("a", shop.sale("plain", "a")).block(PATIENCE);
 
-                assertThat(read.block(Site.PATIENCE))
+                assertThat(read.block(PATIENCE))
                         .as("a read without a lock")
                         .isZero();
-                assertThatThrownBy(() -> lockedRead.block(Site.PATIENCE)).hasStackTraceContaining("has not caught up");
+                assertThatThrownBy(() -> lockedRead.block(PATIENCE)).hasStackTraceContaining("has not caught up");
                 replica.execute("SELECT pg_wal_replay_resume()");
                 lockedRead
-                        .retryWhen(Retry.max(Site.PATIENCE.toSeconds()).filter(e -> !(e instanceof AssertionError)))
-                        .block(Site.PATIENCE);
+                        .retryWhen(Retry.max(PATIENCE.toSeconds()).filter(e -> !(e instanceof AssertionError)))
+                        .block(PATIENCE);
                 shop.close();
             }
         }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;
@@ -205,6 +206,6 @@ final class R2dbcShop implements AutoCloseable {
         if (context != null) {
             context.close();
         }
-        pools.forEach(pool -> pool.disposeLater().block(Site.PATIENCE));
+        pools.forEach(pool -> pool.disposeLater().block(PATIENCE));
     }
 }

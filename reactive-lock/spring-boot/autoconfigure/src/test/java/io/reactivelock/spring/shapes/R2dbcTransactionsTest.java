@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -47,7 +48,7 @@ class R2dbcTransactionsTest {
     }
 
     private static void await(Mono<?> call) {
-        call.block(Site.PATIENCE);
+        call.block(PATIENCE);
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -22,7 +24,6 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.assertj.core.api.AbstractThrowableAssert;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ class RequiredFencingTest {
     private static final String REQUIRED = "reactive-lock.fencing.required=true";
     private static final String NO_SCHEMA = "reactive-lock.fencing.initialize-schema=never";
 
+    @AutoClose
     private final JdbcShop shop = new JdbcShop();
     private final Site main = Site.shared("main");
 
@@ -53,11 +55,6 @@ class RequiredFencingTest {
         public Mono<Void> ping() {
             return Mono.empty();
         }
-    }
-
-    @AfterEach
-    void stop() {
-        shop.close();
     }
 
     @Test
@@ -123,7 +120,7 @@ class RequiredFencingTest {
     @Test
     void acceptsMethodsWithFencedFalse() {
         try (ConfigurableApplicationContext context = start(onJdbc(Exempt.class))) {
-            assertThat(context.getBean(Exempt.class).send().block(Site.PATIENCE))
+            assertThat(context.getBean(Exempt.class).send().block(PATIENCE))
                     .isEqualTo("sent");
         }
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -249,7 +250,7 @@ class SessionsTest {
                 entities.find(Basket.class, basket.id);
                 lease.set(HeldLock.current().orElseThrow());
             });
-            site.overtake(Objects.requireNonNull(lease.get())).block(Site.PATIENCE);
+            site.overtake(Objects.requireNonNull(lease.get())).block(PATIENCE);
 
             sales.inTransaction(() -> entities.find(Basket.class, basket.id).total = 7);
 

@@ -11,7 +11,6 @@ import java.sql.Connection;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
-import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -22,7 +21,6 @@ import reactor.core.publisher.Mono;
 
 /** One database with the tables {@code plain} and {@code strict}, and a view of it from outside the application. */
 record Site(String host, int port, String name, String user, String password, boolean isMySql) {
-    static final Duration PATIENCE = Duration.ofMinutes(2);
 
     /** The names of these databases are the same for all tests of a JVM, which use different rows. */
     private static final Map<String, Site> SHARED = new ConcurrentHashMap<>();

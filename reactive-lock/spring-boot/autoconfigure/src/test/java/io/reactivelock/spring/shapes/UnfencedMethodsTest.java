@@ -1,5 +1,7 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -26,7 +28,6 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import javax.sql.DataSource;
 import org.assertj.core.api.InstanceOfAssertFactories;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -54,6 +55,7 @@ class UnfencedMethodsTest {
     private static final String LAZY = "spring.main.lazy-initialization=true";
     private static final int MANY_RUNS = 100;
 
+    @AutoClose
     private final JdbcShop shop = new JdbcShop();
     private final Site main = Site.shared("main");
 
@@ -126,11 +128,6 @@ class UnfencedMethodsTest {
         }
     }
 
-    @AfterEach
-    void stop() {
-        shop.close();
-    }
-
     private Consumer<GenericApplicationContext> onJdbc(Class<?>... services) {
         return beans -> {
             JdbcShop.primary(beans, () -> shop.pool(main));
@@ -155,7 +152,7 @@ class UnfencedMethodsTest {
         return Objects.requireNonNull(shop.context()
                         .getBean("reactiveLockHealthContributor", ReactiveHealthIndicator.class)
                         .health()
-                        .block(Site.PATIENCE))
+                        .block(PATIENCE))
                 .getDetails();
     }
 
@@ -182,7 +179,7 @@ class UnfencedMethodsTest {
         shop.start(onJdbc(Reactive.class, DemandingReactive.class), "spring.main.lazy-initialization=" + isLazy);
         assertThat(unfenced(shop.context())).containsExactly("DemandingReactive.sell", "Reactive.sell");
 
-        shop.context().getBean(Reactive.class).sell(Site.newSku(), Mono.empty()).block(Site.PATIENCE);
+        shop.context().getBean(Reactive.class).sell(Site.newSku(), Mono.empty()).block(PATIENCE);
 
         assertThat(output.getAll()).containsOnlyOnce("$Reactive.sell is not fenced: the lease of a reactive");
     }
@@ -301,10 +298,10 @@ class UnfencedMethodsTest {
             String sku = Site.newSku();
             DatabaseClient sql = DatabaseClient.create(context.getBean(ConnectionFactory.class));
 
-            sales.sell(sku, Mono.empty()).repeat(MANY_RUNS).blockLast(Site.PATIENCE);
+            sales.sell(sku, Mono.empty()).repeat(MANY_RUNS).blockLast(PATIENCE);
             assertThat(unfenced(context)).containsExactly("Reactive.sell");
 
-            sales.sell(sku, sql.sql("SELECT 1").then()).block(Site.PATIENCE);
+            sales.sell(sku, sql.sql("SELECT 1").then()).block(PATIENCE);
             assertThat(unfenced(context)).isEmpty();
         }
     }
@@ -321,7 +318,7 @@ class UnfencedMethodsTest {
                 .repeat()
                 .take(MANY_RUNS)
                 .subscribeOn(Schedulers.boundedElastic())
-                .blockLast(Site.PATIENCE);
+                .blockLast(PATIENCE);
         assertThat(unfenced(shop.context())).containsExactly("Leading.blocking", "Leading.reactive");
         assertThat(output.getAll()).doesNotContain("set fenced = FALSE");
 
@@ -337,13 +334,13 @@ class UnfencedMethodsTest {
             Reactive sales = context.getBean(Reactive.class);
             R2dbcFencingGuard guard = context.getBean(R2dbcFencingGuard.class);
             String sku = Site.newSku();
-            sales.sell(sku, Mono.empty()).repeat(MANY_RUNS - 2).blockLast(Site.PATIENCE);
+            sales.sell(sku, Mono.empty()).repeat(MANY_RUNS - 2).blockLast(PATIENCE);
 
             Mono<Void> write = Mono.deferContextual(held -> {
                 Lease lease = Lease.current(held).orElseThrow();
                 return guard.write(lease.name(), lease.token(), connection -> Mono.<Void>empty());
             });
-            sales.sell(sku, write).block(Site.PATIENCE);
+            sales.sell(sku, write).block(PATIENCE);
 
             assertThat(unfenced(context)).isEmpty();
         }
@@ -373,10 +370,10 @@ class UnfencedMethodsTest {
             R2dbcShop.Sales sales = reactive.sales();
             String sku = Site.newSku();
             Mono<Void> sale = reactive.sale("strict", sku);
-            sales.transactional(sku, sale).block(Site.PATIENCE);
+            sales.transactional(sku, sale).block(PATIENCE);
 
             sales.transactional(sku, sales.locked(sku, sale).repeat(MANY_RUNS).then())
-                    .block(Site.PATIENCE);
+                    .block(PATIENCE);
 
             assertThat(unfenced(reactive.context())).isEmpty();
         }

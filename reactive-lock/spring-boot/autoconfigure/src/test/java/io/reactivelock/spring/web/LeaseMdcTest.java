@@ -1,5 +1,6 @@
 package io.reactivelock.spring.web;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
@@ -11,7 +12,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdc;
 import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdcRegistration;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
@@ -24,8 +24,6 @@ import reactor.core.scheduler.Schedulers;
 
 @ChangesJvm("the propagation of Reactor's Context")
 class LeaseMdcTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
-
     private final List<String> seen = new CopyOnWriteArrayList<>();
 
     private final ApplicationContextRunner runner = new ApplicationContextRunner()

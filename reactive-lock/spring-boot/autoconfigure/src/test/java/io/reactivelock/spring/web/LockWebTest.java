@@ -1,5 +1,6 @@
 package io.reactivelock.spring.web;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
@@ -65,7 +66,6 @@ import reactor.core.publisher.Mono;
 /** Sends real HTTP requests to a real server. */
 @ExtendWith(OutputCaptureExtension.class)
 class LockWebTest {
-    private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SECRET = "patient:4711";
 
     private static final Map<String, Throwable> FAILURES = Map.of(

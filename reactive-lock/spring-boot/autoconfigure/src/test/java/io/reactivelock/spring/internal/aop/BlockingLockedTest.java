@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.aop;
 
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

@@ -1,6 +1,8 @@
 package io.reactivelock.spring.internal.aop;
 
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
+import static io.reactivelock.Waiting.get;
 import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static io.reactivelock.spring.locked.LockedContexts.token;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
@@ -23,7 +25,6 @@ import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -277,12 +278,9 @@ class LockedTest {
         return withLocks().withUserConfiguration(Shops.class).withPropertyValues("shop.region=eu", "shop.hurry=5m");
     }
 
-    private static <T> T block(Mono<T> mono) {
-        return Objects.requireNonNull(mono.block(PATIENCE));
-    }
 
     private static Lease otherHolder(ConfigurableApplicationContext context) {
-        return block(context.getBean(LockClient.class).acquire(OTHERS));
+        return get(context.getBean(LockClient.class).acquire(OTHERS));
     }
 
     private static boolean isHeld(ConfigurableApplicationContext context, String name) {
@@ -300,8 +298,8 @@ class LockedTest {
             assertThat(work.calls).hasValue(0);
             assertThat(isHeld(context, "item:a")).isFalse();
 
-            String first = block(bought);
-            String second = block(bought);
+            String first = get(bought);
+            String second = get(bought);
 
             assertThat(first).startsWith("[item:a,").isNotEqualTo(second);
             assertThat(work.calls).hasValue(2);
@@ -330,10 +328,7 @@ class LockedTest {
 
             work.result = Mono.never();
             slow.tryEmitValue("first").orThrow();
-            Mono.fromCallable(() -> work.calls.get() >= 2)
-                    .filter(called -> called)
-                    .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5)))
-                    .block(PATIENCE);
+            waitUntil(() -> work.calls.get() >= 2);
             assertThat(values).containsExactly("first");
             assertThat(isHeld(context, "item:a")).isTrue();
 
@@ -352,9 +347,9 @@ class LockedTest {
             Work work = context.getBean(Work.class);
             work.result = Mono.error(new IllegalArgumentException("sold out"));
 
-            assertThatThrownBy(() -> block(store.buy("a"))).hasMessage("sold out");
+            assertThatThrownBy(() -> get(store.buy("a"))).hasMessage("sold out");
             Mono<String> throwing = store.throwing();
-            assertThatThrownBy(() -> block(throwing)).hasMessage("not even assembled");
+            assertThatThrownBy(() -> get(throwing)).hasMessage("not even assembled");
             assertThat(context.getBean(LockEvents.class).all).hasSize(2);
             assertThat(isHeld(context, "item:a")).isFalse();
             assertThat(isHeld(context, "item:throwing")).isFalse();
@@ -365,7 +360,7 @@ class LockedTest {
     @DisplayName("holds the lock for a Flux until the subscriber cancels")
     void holdsTheLockUntilAFluxIsCancelled() {
         shops().run(context -> {
-            assertThat(block(context.getBean(Store.class).watch("a").take(3).collectList()))
+            assertThat(get(context.getBean(Store.class).watch("a").take(3).collectList()))
                     .containsExactly("item:a", "item:a", "item:a");
             assertThat(isHeld(context, "item:a")).isFalse();
         });
@@ -407,20 +402,20 @@ class LockedTest {
             Store store = context.getBean(Store.class);
             LockEvents events = context.getBean(LockEvents.class);
 
-            assertThat(block(store.swap("b", "a"))).containsExactly(true, true);
-            assertThat(block(store.swap("a", "b"))).containsExactly(true, true);
+            assertThat(get(store.swap("b", "a"))).containsExactly(true, true);
+            assertThat(get(store.swap("a", "b"))).containsExactly(true, true);
             assertThat(events.all)
                     .map(event -> event.substring(0, "granted item:x".length()))
                     .containsExactly("granted item:a", "granted item:b", "granted item:a", "granted item:b");
-            assertThat(block(store.swap("a", "a"))).containsExactly(true, true);
+            assertThat(get(store.swap("a", "a"))).containsExactly(true, true);
             assertThat(events.all).hasSize(5).last().isEqualTo("granted item:a in item");
 
             Lease other = otherHolder(context);
-            assertThatThrownBy(() -> block(store.swap("a", "b"))).isInstanceOf(LockTimeoutException.class);
+            assertThatThrownBy(() -> get(store.swap("a", "b"))).isInstanceOf(LockTimeoutException.class);
             assertThat(isHeld(context, "item:b")).isFalse();
             other.release().block(PATIENCE);
-            Lease last = block(context.getBean(LockClient.class).acquire(OTHERS.name("item:z")));
-            assertThatThrownBy(() -> block(store.swap("z", "b"))).isInstanceOf(LockTimeoutException.class);
+            Lease last = get(context.getBean(LockClient.class).acquire(OTHERS.name("item:z")));
+            assertThatThrownBy(() -> get(store.swap("z", "b"))).isInstanceOf(LockTimeoutException.class);
             assertThat(isHeld(context, "item:b")).isFalse();
             last.release().block(PATIENCE);
         });
@@ -442,12 +437,12 @@ class LockedTest {
                         Mono.delay(waited).then(other.release()).block(PATIENCE);
 
                         if (hurry.equals("5m")) {
-                            assertThat(block(both)).isEqualTo("item:b");
+                            assertThat(get(both)).isEqualTo("item:b");
                             assertThat(requests.all).hasSize(2);
                             assertThat(requests.all.get(1).waitTime())
                                     .isLessThanOrEqualTo(Duration.ofMinutes(5).minus(waited));
                         } else {
-                            assertThatThrownBy(() -> block(both))
+                            assertThatThrownBy(() -> get(both))
                                     .isInstanceOf(LockTimeoutException.class)
                                     .hasMessageContainingAll("item:b", "10ms");
                             assertThat(requests.all).hasSize(1);
@@ -482,20 +477,20 @@ class LockedTest {
         shops().run(context -> {
             Store store = context.getBean(Store.class);
 
-            assertThat(block(store.computed(new Item("a", 2)))).isEqualTo("shop:eu:a:3:x:1");
-            assertThat(block(store.properties(new Item("a", 2), List.of(7), "no")))
+            assertThat(get(store.computed(new Item("a", 2)))).isEqualTo("shop:eu:a:3:x:1");
+            assertThat(get(store.properties(new Item("a", 2), List.of(7), "no")))
                     .isEqualTo("item:a:7:A1:properties:3");
-            assertThatThrownBy(() -> block(store.unnamed(new Item("a", 2))))
+            assertThatThrownBy(() -> get(store.unnamed(new Item("a", 2))))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageStartingWith("#{item} in the lock name 'item:#{item}' cannot be computed: ");
             Mono<String> daily = store.daily();
-            assertThat(block(daily)).isEqualTo("day:1");
-            assertThat(block(daily)).isEqualTo("day:2");
-            assertThatThrownBy(() -> block(store.buy(nullString())))
+            assertThat(get(daily)).isEqualTo("day:1");
+            assertThat(get(daily)).isEqualTo("day:2");
+            assertThatThrownBy(() -> get(store.buy(nullString())))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessage(
                             "#{#id} in the lock name 'item:#{#id}' is null; pass a value, or give the expression a default with ?:");
-            assertThatThrownBy(() -> block(store.buy("a\nb")))
+            assertThatThrownBy(() -> get(store.buy("a\nb")))
                     .isInstanceOf(IllegalArgumentException.class)
                     .hasMessageContaining("control characters");
         });
@@ -510,7 +505,7 @@ class LockedTest {
     @DisplayName("works as a meta-annotation, with the settings of a profile")
     void worksAsAMetaAnnotation() {
         shops().run(context -> {
-            assertThat(block(context.getBean(Store.class).pay("a"))).isEqualTo("payment:a");
+            assertThat(get(context.getBean(Store.class).pay("a"))).isEqualTo("payment:a");
             assertThat(context.getBean(LockEvents.class).all).containsExactly("granted payment:a in payments");
         });
     }
@@ -523,7 +518,7 @@ class LockedTest {
                     .withBean(Rents.class, RentsByHour::new)
                     .withPropertyValues("spring.aop.proxy-target-class=" + proxyTargetClass)
                     .run(context -> assertThat(
-                                    block(context.getBean(Rents.class).rent("car")))
+                                    get(context.getBean(Rents.class).rent("car")))
                             .as(proxyTargetClass)
                             .isEqualTo("rent:car"));
         }
@@ -534,7 +529,7 @@ class LockedTest {
     void replacesTheAnnotationOfAnOverriddenMethod() {
         withLocks()
                 .withBean(Rents.class, RentsByDay::new)
-                .run(context -> assertThat(block(context.getBean(Rents.class).rent("car")))
+                .run(context -> assertThat(get(context.getBean(Rents.class).rent("car")))
                         .isEqualTo("false true"));
     }
 
@@ -544,9 +539,9 @@ class LockedTest {
         shops().run(context -> {
             LockedType bean = context.getBean(LockedType.class);
 
-            assertThat(block(bean.covered("a"))).isEqualTo("type:a");
-            assertThat(block(bean.own("a"))).isEqualTo("own:a");
-            assertThat(block(bean.notPublic("a"))).isEqualTo("none");
+            assertThat(get(bean.covered("a"))).isEqualTo("type:a");
+            assertThat(get(bean.own("a"))).isEqualTo("own:a");
+            assertThat(get(bean.notPublic("a"))).isEqualTo("none");
         });
     }
 
@@ -556,7 +551,7 @@ class LockedTest {
         shops().run(context -> {
             List<Long> tokens = new ArrayList<>();
 
-            assertThat(block(context.getBean(Store.class).flaky(tokens))).isEqualTo(tokens.get(2));
+            assertThat(get(context.getBean(Store.class).flaky(tokens))).isEqualTo(tokens.get(2));
             assertThat(tokens).hasSize(3).doesNotHaveDuplicates().isSorted();
         });
     }
@@ -569,8 +564,8 @@ class LockedTest {
             InnerAdvice inner = (InnerAdvice)
                     context.getBean("inner", DefaultPointcutAdvisor.class).getAdvice();
 
-            assertThat(block(bought)).isEqualTo("item:a");
-            assertThat(block(bought)).isEqualTo("item:a");
+            assertThat(get(bought)).isEqualTo("item:a");
+            assertThat(get(bought)).isEqualTo("item:a");
             assertThat(inner.calls).hasValue(2);
         });
     }
@@ -582,7 +577,7 @@ class LockedTest {
             Store store = context.getBean(Store.class);
             LockClient locks = context.getBean(LockClient.class);
 
-            String bought = block(locks.withLock(OTHERS, lease -> store.buy("a")));
+            String bought = get(locks.withLock(OTHERS, lease -> store.buy("a")));
 
             assertThat(bought).isEqualTo("item:a");
         });

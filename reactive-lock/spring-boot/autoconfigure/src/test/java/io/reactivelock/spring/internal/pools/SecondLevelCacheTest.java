@@ -1,9 +1,9 @@
 package io.reactivelock.spring.internal.pools;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import jakarta.persistence.EntityManagerFactory;
-import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.support.DefaultListableBeanFactory;
@@ -27,6 +27,6 @@ class SecondLevelCacheTest {
 
         SecondLevelCache.warnIfUsed(beans);
 
-        assertThat(waitingThread).succeedsWithin(Duration.ofMinutes(2)).isNotSameAs(Thread.currentThread());
+        assertThat(waitingThread).succeedsWithin(PATIENCE).isNotSameAs(Thread.currentThread());
     }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.internal.scheduling;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
@@ -12,7 +13,6 @@ import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.LockedAutoConfiguration;
-import io.reactivelock.spring.locked.LockedContexts;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -71,7 +71,7 @@ class JobProcess {
     public static void main(String[] args) {
         LockBackend store = args[0].startsWith("redis") ? RedisLockBackend.create(args[0]) : postgres(args[0]);
         LockClient locks = LockClient.create(store, LockClientOptions.defaults().observer(new Timings()));
-        LockRequest warmUp = LockRequest.of(args[1] + ":warm-up").waitTime(LockedContexts.PATIENCE);
+        LockRequest warmUp = LockRequest.of(args[1] + ":warm-up").waitTime(PATIENCE);
         LockedJob.create(locks, warmUp, "pod").skipIfHeld(lease -> Mono.empty()).block();
 
         System.setProperty("prefix", args[1]);
@@ -93,7 +93,7 @@ class JobProcess {
     private static LockBackend postgres(String url) {
         PostgresLockBackend store = PostgresLockBackend.create(
                         ConnectionFactories.get(url.replace("r2dbc:", "r2dbc:pool:")))
-                .replyTimeout(LockedContexts.PATIENCE);
+                .replyTimeout(PATIENCE);
         store.createSchema().block();
         return store;
     }

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.scheduling;
 
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;

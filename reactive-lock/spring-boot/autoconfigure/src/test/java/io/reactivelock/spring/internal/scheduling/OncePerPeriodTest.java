@@ -1,9 +1,10 @@
 package io.reactivelock.spring.internal.scheduling;
 
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.eventually;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -249,7 +250,7 @@ class OncePerPeriodTest {
         time.advanceTimeTo(hour(101));
         start(job);
 
-        await().atMost(PATIENCE).until(() -> runs("job").size() > 1);
+        waitUntil(() -> runs("job").size() > 1);
         assertThat(runs("job")).containsExactly(hour(3), hour(101));
     }
 
@@ -323,8 +324,7 @@ class OncePerPeriodTest {
         job.endless().blockFirst(PATIENCE);
         assertThat(job.succeeds().flux().blockFirst(PATIENCE)).isOne();
 
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(output)
+        eventually(() -> assertThat(output)
                         .contains("Unfinished.blocking failed with java.lang.IllegalStateException: no paper")
                         .contains("Unfinished.reactive failed with java.lang.IllegalStateException: no ink")
                         .contains("Unfinished.endless was cancelled")

@@ -1,9 +1,10 @@
 package io.reactivelock.spring.internal.scheduling;
 
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.eventually;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.internal.scheduling.JobProcess.PERIOD_MILLIS;
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
@@ -155,7 +156,7 @@ class RollingJobsTest {
                 .redirectErrorStream(true)
                 .redirectOutput(log(number))
                 .start());
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(output(number)).contains("event heartbeat"));
+        eventually(() -> assertThat(output(number)).contains("event heartbeat"));
     }
 
     private File log(int process) {
@@ -176,7 +177,7 @@ class RollingJobsTest {
 
     private static void awaitLateInNextPeriod() {
         long time = (currentPeriod() + 1) * PERIOD_MILLIS + PERIOD_MILLIS * 6 / 10;
-        await().atMost(PATIENCE).until(() -> System.currentTimeMillis() >= time);
+        waitUntil(() -> System.currentTimeMillis() >= time);
     }
 
     private static long currentPeriod() {

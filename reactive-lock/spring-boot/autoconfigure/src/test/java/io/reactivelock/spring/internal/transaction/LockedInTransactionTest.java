@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.transaction;
 
-import static io.reactivelock.spring.locked.LockedContexts.PATIENCE;
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
 import static org.assertj.core.api.Assertions.assertThat;
