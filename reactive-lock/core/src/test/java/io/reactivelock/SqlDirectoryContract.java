@@ -1,10 +1,10 @@
 package io.reactivelock;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.reactivelock.LockBackendException.Kind;
@@ -130,7 +130,7 @@ public abstract class SqlDirectoryContract {
         Mono<Boolean> again =
                 directory(permits).revoke("a", inspect(permits).holds().get(1));
 
-        fails(again, Kind.TRANSIENT, "earlier revocation");
+        assertFails(again, Kind.TRANSIENT, "earlier revocation");
         expire(earlier.standIn());
         assertThat(get(again)).isTrue();
     }
@@ -173,7 +173,7 @@ public abstract class SqlDirectoryContract {
         execute("UPDATE reactive_lock SET held_until = " + endOfTime());
         get(locks.tryAcquire(new AcquireCommand("b", holder(), HOUR, 0, 1)));
 
-        fails(directory(locks).inspect("a"), Kind.PERMANENT, "never expires");
+        assertFails(directory(locks).inspect("a"), Kind.PERMANENT, "never expires");
         assertThat(get(directory(locks).revoke("a", hold))).isFalse();
         assertThat(list(locks, null).locks()).extracting(ListedLock::name).containsExactly("b");
     }
@@ -210,9 +210,4 @@ public abstract class SqlDirectoryContract {
         return backend.directory().orElseThrow();
     }
 
-    protected static void fails(Mono<?> call, Kind kind, String words) {
-        assertThatThrownBy(() -> call.block(PATIENCE))
-                .hasFieldOrPropertyWithValue("kind", kind)
-                .hasMessageContaining(words);
-    }
 }

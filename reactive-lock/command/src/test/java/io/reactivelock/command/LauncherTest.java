@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -37,6 +36,7 @@ class LauncherTest {
     /** Only its session shows that this orphan belongs to the program. */
     private static final String BARE_ORPHAN = "(env -i sleep 300 & echo $! >>pids)\n";
 
+    @AutoClose
     private static Installation installation;
 
     @AutoClose
@@ -49,11 +49,6 @@ class LauncherTest {
     @BeforeAll
     static void install(@TempDir Path home) throws IOException {
         installation = new Installation(home);
-    }
-
-    @AfterAll
-    static void endProcesses() {
-        installation.close();
     }
 
     private static void type(Started started, String text) throws IOException {

@@ -1,5 +1,6 @@
 package io.reactivelock.command;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.command.Scene.PATIENT;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,7 +22,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,6 +39,7 @@ class PostgresManualTest {
             + " FROM fencing_guard WHERE resource = 'item:7'";
 
     /** The roles of the manual belong to the whole server. */
+    @AutoClose
     private static PostgresServer server;
 
     private final Psql owner = Psql.inNewDatabase(server);
@@ -54,11 +55,6 @@ class PostgresManualTest {
     @BeforeAll
     static void start() {
         server = PostgresServer.start();
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     private static FencingToken token(long value) {

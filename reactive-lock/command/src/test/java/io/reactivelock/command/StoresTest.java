@@ -34,7 +34,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -52,6 +51,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lets rlock find every process")
 @DisplayName("rlock run, on each store and guard")
 class StoresTest {
+    @AutoClose
     private static Installation installation;
 
     @AutoClose
@@ -64,11 +64,6 @@ class StoresTest {
     @BeforeAll
     static void install(@TempDir Path home) throws IOException {
         installation = new Installation(home);
-    }
-
-    @AfterAll
-    static void endProcesses() {
-        installation.close();
     }
 
     private static Started rlock(Map<String, String> variables, List<String> words) throws IOException {

@@ -1,5 +1,6 @@
 package io.reactivelock.chaos.fault;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,7 +11,6 @@ import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import java.time.Duration;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -33,17 +33,13 @@ class MySqlFaultsTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = MySqlExtension.ofOnesOwn();
 
+    @AutoClose
     private static MySqlData server;
     private Connection connection;
 
     @BeforeAll
     static void start() {
         server = new MySqlData(MySqlFlavour.byDefault());
-    }
-
-    @AfterAll
-    static void close() {
-        server.close();
     }
 
     @BeforeEach

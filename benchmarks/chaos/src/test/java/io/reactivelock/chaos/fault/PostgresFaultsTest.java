@@ -1,5 +1,6 @@
 package io.reactivelock.chaos.fault;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -8,7 +9,6 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcException;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -22,17 +22,13 @@ import reactor.core.publisher.Mono;
 class PostgresFaultsTest {
     private static final MaximalRandom LONGEST = new MaximalRandom(true);
 
+    @AutoClose
     private static TestServers test;
     private Connection connection;
 
     @BeforeAll
     static void start() {
         test = new TestServers(ChaosTopology.STANDALONE);
-    }
-
-    @AfterAll
-    static void close() {
-        test.close();
     }
 
     @BeforeEach

@@ -1,5 +1,6 @@
 package io.reactivelock.chaos.fault;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -9,7 +10,6 @@ import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -25,6 +25,7 @@ class RedisFaultsTest {
     private static final MaximalRandom LONGEST = new MaximalRandom(true);
     private static final Duration HALF_A_SECOND = Duration.ofMillis(500);
 
+    @AutoClose
     private static TestServers test;
     private static int port;
 
@@ -32,11 +33,6 @@ class RedisFaultsTest {
     static void start() {
         test = new TestServers(ChaosTopology.STANDALONE);
         port = test.anyServer();
-    }
-
-    @AfterAll
-    static void close() {
-        test.close();
     }
 
     @Test

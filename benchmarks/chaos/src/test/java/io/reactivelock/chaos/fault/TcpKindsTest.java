@@ -1,5 +1,6 @@
 package io.reactivelock.chaos.fault;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -12,7 +13,6 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.random.RandomGenerator;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -27,6 +27,7 @@ import reactor.core.scheduler.Schedulers;
 class TcpKindsTest {
     private static final MaximalRandom LONGEST = new MaximalRandom(true);
 
+    @AutoClose
     private static TestServers test;
     private static int port;
 
@@ -34,11 +35,6 @@ class TcpKindsTest {
     static void start() {
         test = new TestServers(ChaosTopology.STANDALONE);
         port = test.anyServer();
-    }
-
-    @AfterAll
-    static void close() {
-        test.close();
     }
 
     @AfterEach

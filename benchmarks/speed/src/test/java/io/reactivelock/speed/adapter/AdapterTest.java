@@ -1,10 +1,10 @@
 package io.reactivelock.speed.adapter;
 
+import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.testservers.RedisServer;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,16 +12,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 @Tag("nightly")
 class AdapterTest {
+    @AutoClose
     private static RedisServer server;
 
     @BeforeAll
     static void start() {
         server = RedisServer.start();
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.mongodb;
 
+import org.junit.jupiter.api.AutoClose;
 import static com.mongodb.client.model.Updates.inc;
 import static io.reactivelock.fencing.RecordGuardContract.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.Document;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -46,6 +46,7 @@ class MongoGuardFaultTest {
     @RegisterExtension
     static final MongoExtension MONGODB = new MongoExtension();
 
+    @AutoClose
     private static MongoReplicaSet server;
 
     private final List<BsonDocument> updates = new CopyOnWriteArrayList<>();
@@ -72,11 +73,6 @@ class MongoGuardFaultTest {
     static void start() {
         server = MongoReplicaSet.start(1);
         server.awaitPrimary();
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     @AfterEach

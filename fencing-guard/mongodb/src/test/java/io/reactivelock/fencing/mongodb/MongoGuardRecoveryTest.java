@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.mongodb;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.fencing.RecordGuardContract.PATIENCE;
 
 import com.mongodb.client.model.Filters;
@@ -17,7 +18,6 @@ import io.reactivelock.testservers.Refusal;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
 import org.bson.Document;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +30,7 @@ class MongoGuardRecoveryTest implements RecordGuardLostReplyContract, RecordGuar
     @RegisterExtension
     static final MongoExtension MONGODB = new MongoExtension();
 
+    @AutoClose
     private static MongoReplicaSet server;
 
     private final TcpProxy proxy =
@@ -44,11 +45,6 @@ class MongoGuardRecoveryTest implements RecordGuardLostReplyContract, RecordGuar
     static void start() {
         server = MongoReplicaSet.start(1);
         server.awaitPrimary();
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     @AfterEach

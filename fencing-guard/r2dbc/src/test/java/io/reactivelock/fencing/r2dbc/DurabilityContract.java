@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -23,6 +23,7 @@ import reactor.core.publisher.Mono;
 /** Commits that wait for a silent synchronous standby, and calls that reach a standby. */
 @Tag("undelayed") // only shared servers have a delay
 public abstract class DurabilityContract extends GuardContract<Database> {
+    @AutoClose
     private static PostgresServer server;
     private static Database waiting;
 
@@ -34,11 +35,6 @@ public abstract class DurabilityContract extends GuardContract<Database> {
     static void startServer() {
         server = PostgresServer.start(Map.of("synchronous_standby_names", "ghost", "synchronous_commit", "local"));
         waiting = Database.create(server);
-    }
-
-    @AfterAll
-    static void stopServer() {
-        server.close();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.dynamodb;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
@@ -8,11 +9,9 @@ import static io.reactivelock.Waiting.get;
 import static io.reactivelock.dynamodb.DynamoFixture.TABLE;
 import static io.reactivelock.dynamodb.DynamoFixture.command;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.Grants;
 import io.reactivelock.Holder;
-import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.LockBackend;
@@ -150,19 +149,12 @@ class DynamoFaultTest implements KilledClientContract {
     @DisplayName("A4: a missing reply is an unknown outcome, and a missing table is a permanent failure")
     void classifiesAMissingReplyAndAMissingTable() {
         proxy.swallowReplies();
-        assertKind(Kind.UNKNOWN, backend.tryAcquire(command("silent", holder())));
+        assertFails(backend.tryAcquire(command("silent", holder())), Kind.UNKNOWN);
         proxy.heal();
         proxy.cut(Cut.RESET);
-        assertKind(
-                Kind.PERMANENT,
-                DynamoLockBackend.create(directClient, "no-table").tryAcquire(command("a", holder())));
+        assertFails(DynamoLockBackend.create(directClient, "no-table").tryAcquire(command("a", holder())), Kind.PERMANENT);
     }
 
-    private static void assertKind(Kind kind, Mono<?> call) {
-        assertThatThrownBy(() -> call.block(PATIENCE))
-                .isInstanceOfSatisfying(
-                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(kind));
-    }
 
     @Test
     @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")

@@ -1,5 +1,6 @@
 package io.reactivelock.etcd;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
 import static io.reactivelock.Waiting.PATIENCE;
@@ -31,7 +32,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -50,6 +50,7 @@ class EtcdBatchTest {
 
     private static final Duration MAX_DELAY = Duration.ofMillis(TxnBatcher.MAX_DELAY_MILLIS);
 
+    @AutoClose
     private static EtcdServer shared;
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
@@ -61,11 +62,6 @@ class EtcdBatchTest {
     @BeforeAll
     static void start() {
         shared = EtcdServer.start();
-    }
-
-    @AfterAll
-    static void stop() {
-        shared.close();
     }
 
     /** Fills the pool of etcd leases, so that an attempt reaches its batch on the subscribing thread. */

@@ -1,5 +1,6 @@
 package io.reactivelock.etcd;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
@@ -9,7 +10,6 @@ import static io.reactivelock.etcd.EtcdFixture.LEASE;
 import static io.reactivelock.etcd.EtcdFixture.command;
 import static io.reactivelock.etcd.EtcdFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.etcd.jetcd.api.AuthDisableRequest;
@@ -27,7 +27,6 @@ import io.grpc.StatusRuntimeException;
 import io.netty.pkitesting.CertificateBuilder;
 import io.netty.pkitesting.X509Bundle;
 import io.reactivelock.Holder;
-import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
@@ -39,7 +38,6 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import reactor.core.publisher.Mono;
 
 /** Servers that are full, have users, or speak TLS. */
 @Tag("nightly")
@@ -160,9 +158,4 @@ class EtcdServerLimitsTest {
         assertThat(get(backend.release("a", holder))).isTrue();
     }
 
-    private static void assertFails(Mono<?> call, Kind kind) {
-        assertThatThrownBy(() -> call.block(PATIENCE))
-                .isInstanceOfSatisfying(
-                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(kind));
-    }
 }

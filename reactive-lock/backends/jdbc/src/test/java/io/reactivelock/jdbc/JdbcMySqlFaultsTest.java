@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import org.junit.jupiter.api.AutoClose;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
@@ -8,7 +9,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,16 +19,12 @@ class JdbcMySqlFaultsTest extends Faults {
     @RegisterExtension
     static final MySqlExtension MYSQL = MySqlExtension.ofOnesOwn();
 
+    @AutoClose
     private MySqlServer server;
 
     @BeforeAll
     void start() {
         server = MySqlServer.start();
-    }
-
-    @AfterAll
-    void stop() {
-        server.close();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.reactivelock.jdbc;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -20,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -40,16 +40,12 @@ class JdbcPgBouncerTest {
     /** The pooler has this many sessions on the server. */
     private static final int SESSIONS = 3;
 
+    @AutoClose
     private static PostgresServer server;
 
     @BeforeAll
     static void start() {
         server = PostgresServer.start(Map.of("default_transaction_isolation", "serializable"));
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     @ParameterizedTest

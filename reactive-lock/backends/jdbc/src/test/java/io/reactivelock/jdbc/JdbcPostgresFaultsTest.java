@@ -1,27 +1,23 @@
 package io.reactivelock.jdbc;
 
+import org.junit.jupiter.api.AutoClose;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.Refusal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 
 @Tag("nightly")
 class JdbcPostgresFaultsTest extends Faults {
+    @AutoClose
     private PostgresServer server;
 
     @BeforeAll
     void start() {
         server = PostgresServer.start();
-    }
-
-    @AfterAll
-    void stop() {
-        server.close();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.reactivelock.kubernetes;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
@@ -8,11 +9,9 @@ import static io.reactivelock.kubernetes.TestNamespace.granted;
 import static io.reactivelock.kubernetes.TestNamespace.manifest;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.grack.nanojson.JsonObject;
 import io.reactivelock.Holder;
-import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testservers.KubernetesExtension;
@@ -30,7 +29,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import reactor.core.publisher.Mono;
 
 /** The pod, the token, the certificate and the rights. Each pod is a folder and variables of the test's own. */
 @ExtendWith(KubernetesExtension.class)
@@ -116,10 +114,4 @@ class AccessTest {
         }
     }
 
-    static void assertFails(Mono<?> call, Kind kind, String message) {
-        assertThatThrownBy(() -> call.block(PATIENCE))
-                .hasMessageContaining(message)
-                .isInstanceOfSatisfying(
-                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(kind));
-    }
 }

@@ -1,5 +1,6 @@
 package io.reactivelock.kubernetes;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
@@ -95,8 +96,8 @@ class GuestTest {
             reply(next("billing"), 429, "0", "Too many requests");
         }
 
-        AccessTest.assertFails(write, Kind.TRANSIENT, "status 429");
-        AccessTest.assertFails(write, Kind.TRANSIENT, "the API server throttles this client");
+        assertFails(write, Kind.TRANSIENT, "status 429");
+        assertFails(write, Kind.TRANSIENT, "the API server throttles this client");
         assertThat(log.getErrContent()).containsOnlyOnce("can be lost: the API server throttles this client");
     }
 
@@ -108,7 +109,7 @@ class GuestTest {
         reply(next("billing"), 403, null, "{}");
         reply(nextAt("/readyz"), readiness, null, "not ready");
 
-        AccessTest.assertFails(write, Kind.TRANSIENT, "may still be starting");
+        assertFails(write, Kind.TRANSIENT, "may still be starting");
     }
 
     @Test
@@ -139,7 +140,7 @@ class GuestTest {
 
         Mono<Boolean> release = started(backend.release("lost", holder));
         reply(next("lost"), 422, null, "{}");
-        AccessTest.assertFails(release, Kind.PERMANENT, "status 422");
+        assertFails(release, Kind.PERMANENT, "status 422");
         for (HttpExchange read : reads) {
             reply(read, 404, null, "{}");
         }
@@ -177,7 +178,7 @@ class GuestTest {
         Mono<LeaseObject> write = started(api.update("billing", new JsonObject()));
         reply(next("billing"), status, null, "<html>");
 
-        AccessTest.assertFails(write, kind, "cannot update leases in the namespace shop: status " + status);
+        assertFails(write, kind, "cannot update leases in the namespace shop: status " + status);
     }
 
     @Test
@@ -194,7 +195,7 @@ class GuestTest {
         get(answered);
 
         time.advanceTimeBy(Duration.ofSeconds(5));
-        AccessTest.assertFails(silent, Kind.UNKNOWN, "silent for 5s");
+        assertFails(silent, Kind.UNKNOWN, "silent for 5s");
 
         Mono<?> later = started(write);
         HttpExchange request = next("billing");

@@ -1,5 +1,6 @@
 package io.reactivelock.kubernetes;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.kubernetes.TestNamespace.LEASE;
 
 import io.reactivelock.spi.LockBackend;
@@ -17,7 +18,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("nightly")
 class KubernetesFaultTest
         implements NetworkFaultContract, LostReplyContract, RestartContract, OverloadContract, MovedEndpointContract {
+    @AutoClose
     private static KubernetesServer server;
 
     private final TestNamespace namespace = new TestNamespace(server);
@@ -38,11 +39,6 @@ class KubernetesFaultTest
     @BeforeAll
     static void start() {
         server = KubernetesServer.start();
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.reactivelock.kubernetes;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
@@ -264,7 +265,7 @@ class LeaseStoreTest implements RecordStoreContract {
         granted(backend, NAME, holder);
         namespace.send("PATCH", NAME, "{\"metadata\": {\"annotations\": {\"reactivelock.io/note\": \"hello\"}}}");
 
-        AccessTest.assertFails(backend.notes().orElseThrow().read(NAME), Kind.PERMANENT, "is malformed");
+        assertFails(backend.notes().orElseThrow().read(NAME), Kind.PERMANENT, "is malformed");
         assertThat(get(backend.release(NAME, holder))).isTrue();
         assertThat(get(backend.forgetUnused("", Duration.ZERO))).isFalse();
         assertThat(namespace.leaseNames()).containsExactly(NAME);

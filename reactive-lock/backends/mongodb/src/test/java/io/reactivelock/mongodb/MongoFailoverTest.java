@@ -1,5 +1,6 @@
 package io.reactivelock.mongodb;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
@@ -25,7 +26,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -43,16 +43,12 @@ class MongoFailoverTest implements MovedEndpointContract {
     @RegisterExtension
     static final MongoExtension MONGODB = new MongoExtension();
 
+    @AutoClose
     private static MongoReplicaSet servers;
 
     @BeforeAll
     static void start() {
         servers = MongoReplicaSet.start(MEMBERS);
-    }
-
-    @AfterAll
-    static void close() {
-        servers.close();
     }
 
     /** A replica set has one primary, so the old server cannot go on accepting writes. */

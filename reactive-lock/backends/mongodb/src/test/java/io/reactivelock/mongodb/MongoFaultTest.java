@@ -1,5 +1,6 @@
 package io.reactivelock.mongodb;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
@@ -9,7 +10,6 @@ import static io.reactivelock.mongodb.MongoFixture.LEASE;
 import static io.reactivelock.mongodb.MongoFixture.command;
 import static io.reactivelock.mongodb.MongoFixture.name;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.mongodb.ConnectionString;
 import io.reactivelock.Grants;
@@ -198,7 +198,7 @@ class MongoFaultTest implements KilledClientContract {
         get(untilAnswered(impatient.ping().thenReturn(true)));
         proxy.swallowReplies();
 
-        assertKind(Kind.UNKNOWN, impatient.tryAcquire(command(name(), holder())));
+        assertFails(impatient.tryAcquire(command(name(), holder())), Kind.UNKNOWN);
 
         impatient.close().block(PATIENCE);
     }
@@ -209,16 +209,11 @@ class MongoFaultTest implements KilledClientContract {
         proxy.refuse();
         MongoLockBackend impatient = connect(PATIENCE, SHORT);
 
-        assertKind(Kind.TRANSIENT, impatient.tryAcquire(command(name(), holder())));
+        assertFails(impatient.tryAcquire(command(name(), holder())), Kind.TRANSIENT);
 
         impatient.close().block(PATIENCE);
     }
 
-    private static void assertKind(Kind kind, Mono<?> call) {
-        assertThatThrownBy(() -> call.block(PATIENCE))
-                .isInstanceOfSatisfying(
-                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(kind));
-    }
 
     @Test
     @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")

@@ -1,5 +1,6 @@
 package io.reactivelock.mongodb;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 
 import com.mongodb.reactivestreams.client.MongoClient;
@@ -13,7 +14,6 @@ import io.reactivelock.testservers.RestartContract;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
 import org.bson.Document;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -26,6 +26,7 @@ class MongoRecoveryTest implements LostReplyContract, RestartContract {
     @RegisterExtension
     static final MongoExtension MONGODB = new MongoExtension();
 
+    @AutoClose
     private static MongoReplicaSet server;
 
     private final TcpProxy proxy =
@@ -39,11 +40,6 @@ class MongoRecoveryTest implements LostReplyContract, RestartContract {
     static void start() {
         server = MongoReplicaSet.start(1);
         server.awaitPrimary();
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
@@ -120,7 +121,7 @@ class MySqlDirectoryTest extends SqlDirectoryContract {
 
         for (LockBackend each : withRights("SELECT")) {
             assertThat(list(each, null).locks()).hasSize(1);
-            fails(directory(each).revoke("a", inspect(each).holds().get(0)), Kind.PERMANENT, "privilege");
+            assertFails(directory(each).revoke("a", inspect(each).holds().get(0)), Kind.PERMANENT, "privilege");
         }
         for (LockBackend each : withRights("SELECT, INSERT, UPDATE, DELETE, EXECUTE")) {
             directory(each).release("a", revoke(each)).block(PATIENCE);
@@ -137,8 +138,8 @@ class MySqlDirectoryTest extends SqlDirectoryContract {
             own.root().execute("SET GLOBAL read_only = ON");
             for (LockBackend each :
                     List.of(replica.backend, replica.backend.permits().orElseThrow())) {
-                fails(directory(each).inspect("a").onErrorContinue((e, value) -> {}), Kind.TRANSIENT, "primary");
-                fails(directory(each).listing().orElseThrow().list("", null), Kind.TRANSIENT, "primary");
+                assertFails(directory(each).inspect("a").onErrorContinue((e, value) -> {}), Kind.TRANSIENT, "primary");
+                assertFails(directory(each).listing().orElseThrow().list("", null), Kind.TRANSIENT, "primary");
             }
         }
     }

@@ -1,12 +1,12 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.fails;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -157,7 +157,7 @@ class MySqlDoorbellTest {
                 fixture.own(MySqlLockBackend.create(fixture.pool, MySqlFixture.factory(plain, multiplexed)));
         fixture.tryAcquire("a", holder());
 
-        fails(backend.signals(), Kind.PERMANENT, "a proxy shares the session");
+        assertFails(backend.signals(), Kind.PERMANENT, "a proxy shares the session");
         assertThat(get(backend.signals().next())).isEqualTo(new WaitSignal.Recheck());
 
         assertThat(((Queued) get(backend.enqueue(command("a", holder()), CHECK))).checkAfter())
@@ -214,6 +214,6 @@ class MySqlDoorbellTest {
         backend.close().block(PATIENCE);
 
         waitUntil("the session has ended", () -> fixture.query(free).equals("1"));
-        fails(backend.signals(), Kind.PERMANENT, "the backend is closed");
+        assertFails(backend.signals(), Kind.PERMANENT, "the backend is closed");
     }
 }

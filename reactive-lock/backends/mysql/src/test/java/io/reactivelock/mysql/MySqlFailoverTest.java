@@ -1,5 +1,6 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
@@ -9,7 +10,6 @@ import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.LEASE;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.fails;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -69,12 +69,12 @@ class MySqlFailoverTest implements MovedEndpointContract {
                     .expectErrorSatisfies(e -> assertThat(e).hasMessageContaining("read-only"))
                     .verify(PATIENCE);
             for (MySqlLockBackend backend : List.of(root, fixture.backend)) {
-                fails(backend.tryAcquire(command("new", holder())), Kind.TRANSIENT, "read-only");
-                fails(backend.tryAcquire(command("known", holder())), Kind.TRANSIENT, "read-only");
-                fails(backend.renew(List.of(renewal("held", holder))), Kind.TRANSIENT, "read-only");
-                fails(backend.renew(List.of(renewal("unknown here", holder))), Kind.TRANSIENT, "read-only");
-                fails(backend.release("held", holder), Kind.TRANSIENT, "read-only");
-                fails(backend.clean(Duration.ofDays(1)), Kind.TRANSIENT, "read-only");
+                assertFails(backend.tryAcquire(command("new", holder())), Kind.TRANSIENT, "read-only");
+                assertFails(backend.tryAcquire(command("known", holder())), Kind.TRANSIENT, "read-only");
+                assertFails(backend.renew(List.of(renewal("held", holder))), Kind.TRANSIENT, "read-only");
+                assertFails(backend.renew(List.of(renewal("unknown here", holder))), Kind.TRANSIENT, "read-only");
+                assertFails(backend.release("held", holder), Kind.TRANSIENT, "read-only");
+                assertFails(backend.clean(Duration.ofDays(1)), Kind.TRANSIENT, "read-only");
             }
 
             assertThat(fixture.database.execute(rows)).isEqualTo(before);

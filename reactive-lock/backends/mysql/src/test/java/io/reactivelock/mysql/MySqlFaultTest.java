@@ -1,5 +1,6 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
@@ -7,7 +8,6 @@ import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
@@ -100,7 +100,7 @@ class MySqlFaultTest implements NetworkFaultContract {
         patient.ping().block(PATIENCE);
         proxy.connections().forEach(connection -> connection.swallowReplies());
 
-        fails(
+        assertFails(
                 patient.replyTimeout(Duration.ofSeconds(1)).tryAcquire(command("a", holder())),
                 Kind.UNKNOWN,
                 "no reply from MySQL within 1s");

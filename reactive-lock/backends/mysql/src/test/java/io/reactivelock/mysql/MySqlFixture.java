@@ -2,8 +2,6 @@ package io.reactivelock.mysql;
 
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
@@ -12,8 +10,6 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.reactivelock.Holder;
-import io.reactivelock.LockBackendException;
-import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Renewal;
@@ -26,7 +22,6 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -121,13 +116,6 @@ final class MySqlFixture implements AutoCloseable {
                 .collectList();
     }
 
-    /** Expects a backend's failure. */
-    static void fails(Publisher<?> call, Kind kind, String message) {
-        assertThatThrownBy(() -> Flux.from(call).blockLast(PATIENCE))
-                .hasMessageContaining(message)
-                .isInstanceOfSatisfying(
-                        LockBackendException.class, e -> assertThat(e.kind()).isEqualTo(kind));
-    }
 
     ConnectionPool pool(ConnectionFactory factory, int size) {
         ConnectionPool created = new ConnectionPool(ConnectionPoolConfiguration.builder(factory)

@@ -1,12 +1,12 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.fails;
 import static io.reactivelock.mysql.MySqlFixture.literal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -148,7 +148,7 @@ class MySqlListenerTest {
             MySqlLockBackend backend = MySqlLockBackend.create(plain, MySqlFixture.factory(plain, shared))
                     .replyTimeout(PATIENCE);
             try {
-                fails(backend.signals(), Kind.PERMANENT, "a proxy shares the session");
+                assertFails(backend.signals(), Kind.PERMANENT, "a proxy shares the session");
                 List.of("a", "b", "c").forEach(name -> handOff(backend, name));
             } finally {
                 backend.close().block(PATIENCE);

@@ -1,12 +1,12 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.fails;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.spi.Connection;
@@ -160,8 +160,8 @@ class MySqlMannersTest {
             own.root().execute("SET GLOBAL binlog_format = STATEMENT");
             LockClient locks = LockClient.create(logged.backendOn(logged.database));
 
-            fails(locks.connect(), Kind.PERMANENT, "binlog_format");
-            fails(locks.acquire(LockRequest.of("a")).map(Lease::name), Kind.PERMANENT, "binlog_format");
+            assertFails(locks.connect(), Kind.PERMANENT, "binlog_format");
+            assertFails(locks.acquire(LockRequest.of("a")).map(Lease::name), Kind.PERMANENT, "binlog_format");
 
             assertThat(logged.query("SELECT COUNT(*) FROM reactive_lock")).isEqualTo("0");
             locks.close().block(PATIENCE);

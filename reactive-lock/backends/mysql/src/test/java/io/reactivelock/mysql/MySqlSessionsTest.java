@@ -1,10 +1,10 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.fails;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static io.reactivelock.mysql.MySqlFixture.run;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,9 +53,9 @@ class MySqlSessionsTest {
                 .delayUntil(session -> run(session, begin, "INSERT INTO orders VALUES (1)"));
         MySqlLockBackend backend = fixture.own(MySqlLockBackend.create(MySqlFixture.factory(plain, abandoned)));
 
-        fails(backend.tryAcquire(command("a", holder())), Kind.TRANSIENT, "left a transaction open");
-        fails(backend.leave("a", holder()), Kind.TRANSIENT, "left a transaction open");
-        fails(backend.renew(List.of(renewal("a", holder()))), Kind.TRANSIENT, "left a transaction open");
+        assertFails(backend.tryAcquire(command("a", holder())), Kind.TRANSIENT, "left a transaction open");
+        assertFails(backend.leave("a", holder()), Kind.TRANSIENT, "left a transaction open");
+        assertFails(backend.renew(List.of(renewal("a", holder()))), Kind.TRANSIENT, "left a transaction open");
 
         assertThat(fixture.query("SELECT COUNT(*) FROM orders FOR UPDATE")).isEqualTo("0");
         assertThat(fixture.query("SELECT COUNT(*) FROM reactive_lock")).isEqualTo("0");
@@ -117,7 +117,7 @@ class MySqlSessionsTest {
             statement.execute("BEGIN");
             statement.execute("SELECT * FROM reactive_lock FOR UPDATE");
 
-            fails(backend.leave("a", holder), Kind.TRANSIENT, "conflicted with another session");
+            assertFails(backend.leave("a", holder), Kind.TRANSIENT, "conflicted with another session");
 
             statement.execute("ROLLBACK");
         }
@@ -140,7 +140,7 @@ class MySqlSessionsTest {
                 .execute("CREATE TRIGGER failing BEFORE UPDATE ON reactive_lock FOR EACH ROW"
                         + " SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = " + number);
 
-        fails(backend.leave("a", holder), Kind.UNKNOWN, "out of memory or space");
+        assertFails(backend.leave("a", holder), Kind.UNKNOWN, "out of memory or space");
 
         assertThat(get(session)).isNotEqualTo(first);
     }
@@ -152,8 +152,8 @@ class MySqlSessionsTest {
         MySqlDatabase wrong = new MySqlDatabase(own.host(), own.port(), own.name(), own.username(), "wrong");
         MySqlDatabase missing = new MySqlDatabase(own.host(), own.port(), "missing", own.username(), own.password());
 
-        fails(fixture.backendOn(wrong).ping(), Kind.PERMANENT, "check the user, password and database");
-        fails(fixture.backendOn(missing).connect(), Kind.PERMANENT, "check the user, password and database");
+        assertFails(fixture.backendOn(wrong).ping(), Kind.PERMANENT, "check the user, password and database");
+        assertFails(fixture.backendOn(missing).connect(), Kind.PERMANENT, "check the user, password and database");
     }
 
     @Test
@@ -166,6 +166,6 @@ class MySqlSessionsTest {
                         fixture.backend.release("a", holder()).flux(),
                         fixture.backend.leave("a", holder()).flux(),
                         fixture.backend.renew(List.of(renewal("a", holder()))))
-                .forEach(call -> fails(call.onErrorContinue((e, value) -> {}), Kind.PERMANENT, "createSchema()"));
+                .forEach(call -> assertFails(call.onErrorContinue((e, value) -> {}), Kind.PERMANENT, "createSchema()"));
     }
 }

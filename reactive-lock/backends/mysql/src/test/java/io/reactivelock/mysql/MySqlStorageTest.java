@@ -1,5 +1,6 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
 import static io.reactivelock.Waiting.PATIENCE;
@@ -7,7 +8,6 @@ import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.mysql.MySqlFixture.CHECK;
 import static io.reactivelock.mysql.MySqlFixture.command;
-import static io.reactivelock.mysql.MySqlFixture.fails;
 import static io.reactivelock.mysql.MySqlFixture.literal;
 import static io.reactivelock.mysql.MySqlFixture.renewal;
 import static java.util.stream.Collectors.joining;
@@ -145,7 +145,7 @@ class MySqlStorageTest {
         }
 
         assertThat(tokens).isSorted().doesNotHaveDuplicates();
-        fails(plain.leave("a", holder()), Kind.PERMANENT, "lacks a privilege");
+        assertFails(plain.leave("a", holder()), Kind.PERMANENT, "lacks a privilege");
     }
 
     @Test
@@ -176,9 +176,9 @@ class MySqlStorageTest {
                 MYSQL.server().newUser(empty, "SELECT, INSERT, UPDATE, DELETE, EXECUTE, CREATE, CREATE ROUTINE"));
         MySqlLockBackend user =
                 fixture.backendOn(MYSQL.server().newUser(empty, "SELECT, INSERT, UPDATE, DELETE, EXECUTE"));
-        fails(user.tryAcquire(command("a", holder())), Kind.PERMANENT, "run createSchema()");
-        fails(user.signals(), Kind.PERMANENT, "run createSchema()");
-        fails(user.createSchema(), Kind.PERMANENT, "lacks a privilege");
+        assertFails(user.tryAcquire(command("a", holder())), Kind.PERMANENT, "run createSchema()");
+        assertFails(user.signals(), Kind.PERMANENT, "run createSchema()");
+        assertFails(user.createSchema(), Kind.PERMANENT, "lacks a privilege");
 
         Flux.range(0, 4).flatMap(i -> creator.createSchema()).blockLast(PATIENCE);
         assertThat(get(user.tryAcquire(command("a", holder())))).isInstanceOf(Granted.class);

@@ -1,5 +1,6 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
@@ -125,7 +126,7 @@ class PostgresDirectoryTest extends SqlDirectoryContract {
 
         for (LockBackend each : operators) {
             assertThat(list(each, null).locks()).hasSize(1);
-            fails(directory(each).revoke("a", inspect(each).holds().get(0)), Kind.PERMANENT, "privilege");
+            assertFails(directory(each).revoke("a", inspect(each).holds().get(0)), Kind.PERMANENT, "privilege");
         }
         fixture.execute("GRANT UPDATE, DELETE" + tables);
         for (LockBackend each : operators) {
@@ -139,8 +140,8 @@ class PostgresDirectoryTest extends SqlDirectoryContract {
     @DisplayName("G10, G11: a read-only server may be out of date, so reads fail there as writes do")
     void failsToReadOnAReadOnlyServer() {
         for (LockBackend each : with("default_transaction_read_only", "on")) {
-            fails(directory(each).inspect("a").onErrorContinue((e, value) -> {}), Kind.TRANSIENT, "primary");
-            fails(directory(each).listing().orElseThrow().list("", null), Kind.TRANSIENT, "primary");
+            assertFails(directory(each).inspect("a").onErrorContinue((e, value) -> {}), Kind.TRANSIENT, "primary");
+            assertFails(directory(each).listing().orElseThrow().list("", null), Kind.TRANSIENT, "primary");
         }
     }
 

@@ -29,7 +29,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -45,12 +44,7 @@ class PostgresEnvironmentTest {
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @AutoClose
-    private PostgresFixture fixture;
-
-    @BeforeEach
-    void open() {
-        fixture = new PostgresFixture(POSTGRES.server());
-    }
+    private final PostgresFixture fixture = new PostgresFixture(POSTGRES.server());
 
     @Test
     void worksInASchemaWhoseNameNeedsQuotes() {

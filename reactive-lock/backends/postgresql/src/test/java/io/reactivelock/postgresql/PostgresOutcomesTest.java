@@ -1,5 +1,6 @@
 package io.reactivelock.postgresql;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 
@@ -19,7 +20,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -29,6 +29,7 @@ import reactor.core.publisher.Mono;
 /** Tests lost replies, a restart and a backup on a server that only this class uses. */
 @Tag("full")
 class PostgresOutcomesTest implements LostReplyContract, RestartContract, LockedTablesContract, SharedFateContract {
+    @AutoClose
     private static PostgresServer server;
 
     private final PostgresFixture fixture = new PostgresFixture(server);
@@ -39,11 +40,6 @@ class PostgresOutcomesTest implements LostReplyContract, RestartContract, Locked
     @BeforeAll
     static void start() {
         server = PostgresServer.start();
-    }
-
-    @AfterAll
-    static void stop() {
-        server.close();
     }
 
     @AfterEach

@@ -24,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,12 +39,7 @@ class PostgresWaitQueueTest {
     static final PostgresExtension POSTGRES = new PostgresExtension();
 
     @AutoClose
-    private PostgresFixture fixture;
-
-    @BeforeEach
-    void open() {
-        fixture = new PostgresFixture(POSTGRES.server());
-    }
+    private final PostgresFixture fixture = new PostgresFixture(POSTGRES.server());
 
     @Test
     @DisplayName("F3: a release skips and deletes waiters that have been silent for three check intervals")

@@ -5,7 +5,6 @@ import io.reactivelock.testkit.LockCancellationContract;
 import io.reactivelock.testkit.LockQueueContract;
 import io.reactivelock.testservers.RedisExtension;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -18,12 +17,7 @@ class RedisClientContractTest {
     static final RedisExtension REDIS = new RedisExtension();
 
     @AutoClose
-    private RedisFixture fixture;
-
-    @BeforeEach
-    void open() {
-        fixture = new RedisFixture(REDIS.server());
-    }
+    private final RedisFixture fixture = new RedisFixture(REDIS.server());
 
     @Nested
     @Execution(ExecutionMode.CONCURRENT)

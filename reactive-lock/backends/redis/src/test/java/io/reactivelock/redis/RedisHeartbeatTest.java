@@ -18,7 +18,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,12 +34,7 @@ class RedisHeartbeatTest {
     static final RedisExtension REDIS = new RedisExtension();
 
     @AutoClose
-    private RedisFixture fixture;
-
-    @BeforeEach
-    void open() {
-        fixture = new RedisFixture(REDIS.server());
-    }
+    private final RedisFixture fixture = new RedisFixture(REDIS.server());
 
     @Test
     @DisplayName("F1: a client receives its heartbeat, or a recheck if the server has forgotten it")

@@ -23,7 +23,6 @@ import io.reactivelock.testservers.RedisExtension;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -38,12 +37,7 @@ class RedisLocksTest {
     static final RedisExtension REDIS = new RedisExtension();
 
     @AutoClose
-    private RedisFixture fixture;
-
-    @BeforeEach
-    void open() {
-        fixture = new RedisFixture(REDIS.server());
-    }
+    private final RedisFixture fixture = new RedisFixture(REDIS.server());
 
     @Test
     void grantsAFreeLockForTheLeaseTime() {

@@ -20,7 +20,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -37,12 +36,7 @@ class RedisLostStateTest {
     private static final Duration SHORT = Duration.ofMillis(200);
 
     @AutoClose
-    private RedisFixture fixture;
-
-    @BeforeEach
-    void open() {
-        fixture = new RedisFixture(REDIS.server());
-    }
+    private final RedisFixture fixture = new RedisFixture(REDIS.server());
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})

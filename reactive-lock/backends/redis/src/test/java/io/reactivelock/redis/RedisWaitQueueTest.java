@@ -31,7 +31,6 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AutoClose;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,12 +47,7 @@ class RedisWaitQueueTest {
     static final RedisExtension REDIS = new RedisExtension();
 
     @AutoClose
-    private RedisFixture fixture;
-
-    @BeforeEach
-    void open() {
-        fixture = new RedisFixture(REDIS.server());
-    }
+    private final RedisFixture fixture = new RedisFixture(REDIS.server());
 
     @Test
     void callsTheWaitersInOrder() {

@@ -1,5 +1,6 @@
 package io.reactivelock.sqlserver;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.testkit.LockBackendContract.newHolder;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -83,8 +84,8 @@ class SqlServerRepliesTest implements MovedEndpointContract {
             exchange.error(9002, 17);
         };
 
-        fails(attempt, Kind.TRANSIENT);
-        fails(backend.release("job", newHolder()), Kind.TRANSIENT);
+        assertFails(attempt, Kind.TRANSIENT);
+        assertFails(backend.release("job", newHolder()), Kind.TRANSIENT);
     }
 
     @Test
@@ -125,7 +126,7 @@ class SqlServerRepliesTest implements MovedEndpointContract {
         assertThat(sent).singleElement().asString().endsWith(LockSql.FORGET);
 
         script = exchange -> exchange.error(229, 14);
-        fails(backend.forgetUnused("order:", Duration.ZERO), Kind.PERMANENT);
+        assertFails(backend.forgetUnused("order:", Duration.ZERO), Kind.PERMANENT);
     }
 
     @Test
@@ -142,7 +143,7 @@ class SqlServerRepliesTest implements MovedEndpointContract {
         };
         List<RenewalResult> results = new CopyOnWriteArrayList<>();
 
-        fails(backend.renew(List.of(slow, other)).doOnNext(results::add).then(), Kind.TRANSIENT);
+        assertFails(backend.renew(List.of(slow, other)).doOnNext(results::add).then(), Kind.TRANSIENT);
 
         assertThat(results).containsExactly(new RenewalResult.Renewed(other.holder(), PATIENCE));
     }
@@ -150,13 +151,10 @@ class SqlServerRepliesTest implements MovedEndpointContract {
     private void failsWith(Map<Integer, Integer> severities, Kind kind) {
         severities.forEach((number, severity) -> {
             script = exchange -> exchange.error(number, severity);
-            fails(attempt, kind);
+            assertFails(attempt, kind);
         });
     }
 
-    private static void fails(Mono<?> call, Kind kind) {
-        assertThatThrownBy(() -> call.block(PATIENCE)).hasFieldOrPropertyWithValue("kind", kind);
-    }
 
     @Override
     public Deployment deploy(OldServer old) {

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.actuate;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -13,7 +14,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -36,6 +36,7 @@ import tools.jackson.databind.json.JsonMapper;
 @DisplayName("An application's actuator")
 @Tag("full")
 class ActuatorTest {
+    @AutoClose
     private static ConfigurableApplicationContext context;
     private static String actuator;
     private static WebTestClient web;
@@ -66,11 +67,6 @@ class ActuatorTest {
         actuator = "http://localhost:" + port + "/actuator";
         web = WebTestClient.bindToServer().responseTimeout(PATIENCE).build();
         locks = context.getBean(LockClient.class);
-    }
-
-    @AfterAll
-    static void stop() {
-        context.close();
     }
 
     private static Lease acquire(String name) {

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.fenced;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.Waiting.get;
@@ -34,7 +35,6 @@ import java.util.stream.Stream;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
@@ -59,6 +59,7 @@ import reactor.util.context.ContextView;
 /** Under a fenced lock, each write of an application is checked against all its leases. (E23) */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class ByDefaultContract {
+    @AutoClose
     private ConfigurableApplicationContext application;
     private Bank bank;
     private DatabaseClient client;
@@ -82,11 +83,6 @@ abstract class ByDefaultContract {
                 ConnectionFactories.get(url),
                 FencingGuardOptions.defaults().replyTimeout(PATIENCE).lockTimeout(PATIENCE.dividedBy(2)));
         create("booking").block(PATIENCE);
-    }
-
-    @AfterAll
-    void stop() {
-        application.close();
     }
 
     @BeforeEach

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.fenced;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.spring.fenced.FencedShop.request;
@@ -21,7 +22,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -37,16 +37,12 @@ import reactor.core.publisher.Mono;
 
 @Tag("full")
 class FencedRepositoryPostProcessorTest {
+    @AutoClose
     private static FencedShop shop;
 
     @BeforeAll
     static void open() {
         shop = new FencedShop();
-    }
-
-    @AfterAll
-    static void close() {
-        shop.close();
     }
 
     @BeforeEach

@@ -1,9 +1,9 @@
 package io.reactivelock.spring.fenced;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -15,16 +15,12 @@ import reactor.core.publisher.Mono;
 @DisplayName("The end of a transaction of Spring's own manager with a fenced write")
 @Tag("full")
 class FencedRollbackTest {
+    @AutoClose
     private static FencedShop shop;
 
     @BeforeAll
     static void open() {
         shop = new FencedShop();
-    }
-
-    @AfterAll
-    static void close() {
-        shop.close();
     }
 
     @Test

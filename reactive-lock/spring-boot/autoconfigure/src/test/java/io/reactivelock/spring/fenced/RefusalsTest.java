@@ -1,5 +1,6 @@
 package io.reactivelock.spring.fenced;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,7 +15,6 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -35,16 +35,12 @@ import reactor.core.publisher.Mono;
 /** Checks the exceptions for refused writes on each API, and how a check joins a Spring transaction. */
 @Tag("full")
 class RefusalsTest {
+    @AutoClose
     private static FencedShop shop;
 
     @BeforeAll
     static void open() {
         shop = new FencedShop();
-    }
-
-    @AfterAll
-    static void close() {
-        shop.close();
     }
 
     @AfterEach

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.fenced;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -15,7 +16,6 @@ import io.reactivelock.spring.locked.LockedAutoConfiguration;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import java.util.UUID;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -40,6 +40,7 @@ import reactor.core.publisher.Mono;
 class TwoDatabasesTest {
     private static final String TAKE = "UPDATE counted SET units = units - 1 WHERE sku = :sku";
 
+    @AutoClose
     private static AnnotationConfigApplicationContext context;
 
     @Fenced(resource = "'item:' + sku")
@@ -176,11 +177,6 @@ class TwoDatabasesTest {
                     .block(PATIENCE);
             guard.enforce("counted", "'item:' || sku").block(PATIENCE);
         }
-    }
-
-    @AfterAll
-    static void close() {
-        context.close();
     }
 
     private static DatabaseClient database(String name) {

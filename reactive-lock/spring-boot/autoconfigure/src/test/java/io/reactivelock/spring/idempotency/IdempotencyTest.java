@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
@@ -23,7 +24,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -48,6 +48,7 @@ import reactor.core.publisher.Sinks;
 class IdempotencyTest implements TransactionContract {
     static final String FORM = "application/x-www-form-urlencoded";
 
+    @AutoClose
     private static RunningTill till;
 
     private final Order order = till.order();
@@ -61,11 +62,6 @@ class IdempotencyTest implements TransactionContract {
                 "reactive-lock.idempotency.required=true",
                 "reactive-lock.idempotency.max-request-body=1KB",
                 "reactive-lock.idempotency.max-response-body=1KB");
-    }
-
-    @AfterAll
-    static void stop() {
-        till.close();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.spring.idempotency.IdempotencyTest.FORM;
 import static io.reactivelock.spring.idempotency.IdempotencyTest.multipart;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
@@ -11,7 +12,6 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.security.Principal;
 import java.util.List;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -39,6 +39,7 @@ import reactor.core.publisher.Mono;
 @DisplayName("Idempotent requests behind Spring Security")
 @Tag("nightly")
 class SecuredIdempotencyTest {
+    @AutoClose
     private static RunningTill till;
 
     private final Order order = till.order();
@@ -86,11 +87,6 @@ class SecuredIdempotencyTest {
     @BeforeAll
     static void start() {
         till = new RunningTill(Secured.class, RunningTill.newSchema());
-    }
-
-    @AfterAll
-    static void stop() {
-        till.close();
     }
 
     private static HttpRequest.Builder as(String user, HttpRequest.Builder request) {

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.idempotency;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
@@ -17,7 +18,6 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.DynamicTest;
@@ -40,6 +40,7 @@ import reactor.core.publisher.Sinks;
 @Execution(ExecutionMode.SAME_THREAD) // some tests fill the limits
 @Tag("full")
 class WithAndWithoutKeyTest implements HandlerTable {
+    @AutoClose
     private static RunningTill till;
 
     private final Order order = till.order();
@@ -52,11 +53,6 @@ class WithAndWithoutKeyTest implements HandlerTable {
                 "spring.r2dbc.properties.options=default_transaction_isolation=repeatable read",
                 "spring.r2dbc.pool.max-size=5",
                 "reactive-lock.idempotency.max-memory=2MB");
-    }
-
-    @AfterAll
-    static void stop() {
-        till.close();
     }
 
     @Override

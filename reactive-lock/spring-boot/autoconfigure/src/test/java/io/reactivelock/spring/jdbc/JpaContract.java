@@ -1,5 +1,6 @@
 package io.reactivelock.spring.jdbc;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -29,7 +30,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -50,6 +50,7 @@ import reactor.core.scheduler.Schedulers;
 /** Blocking methods with JPA, whose locks and fences are in the application's database. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class JpaContract {
+    @AutoClose
     ConfigurableApplicationContext context;
     Sales sales;
 
@@ -89,11 +90,6 @@ abstract class JpaContract {
         DriverManagerDataSource direct = new DriverManagerDataSource(url);
         other = new JdbcTemplate(direct);
         otherGuard = JdbcFencingGuard.create(direct);
-    }
-
-    @AfterAll
-    void stop() {
-        context.close();
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.locked;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,7 +23,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -46,6 +46,7 @@ class LockedPurchaseTest {
     private static final int BUYERS = 80;
     private static final int STOCK = 30;
 
+    @AutoClose
     private static AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext();
 
     static class StockRoom {
@@ -171,11 +172,6 @@ class LockedPurchaseTest {
         context.refresh();
         context.getBean(R2dbcFencingGuard.class).createSchema().block(PATIENCE);
         context.getBean(StockRoom.class).createTable().block(PATIENCE);
-    }
-
-    @AfterAll
-    static void stop() {
-        context.close();
     }
 
     private static List<Integer> stockAndSold(String id) {

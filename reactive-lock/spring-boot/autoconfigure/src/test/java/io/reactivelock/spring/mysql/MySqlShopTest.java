@@ -1,5 +1,6 @@
 package io.reactivelock.spring.mysql;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -66,6 +66,7 @@ class MySqlShopTest {
     static final MySqlExtension MYSQL = new MySqlExtension();
 
     MySqlDatabase database;
+    @AutoClose
     ConfigurableApplicationContext application;
     Checkout checkout;
     String sku = "";
@@ -93,11 +94,6 @@ class MySqlShopTest {
                 "reactive-lock.fencing.transactions=" + checksEveryTransaction(),
                 "reactive-lock.fencing.enforce.item=CONCAT('item:', sku)");
         checkout = application.getBean(Checkout.class);
-    }
-
-    @AfterAll
-    void stop() {
-        application.close();
     }
 
     @BeforeEach

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -12,7 +13,6 @@ import io.reactivelock.spring.shapes.R2dbcShop.Sales;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +31,7 @@ import reactor.util.context.Context;
 class R2dbcTransactionsTest {
     private static final int BRANCHES = 100;
 
+    @AutoClose
     private final R2dbcShop shop = new R2dbcShop();
     private Site site;
     private Sales sales;
@@ -40,11 +41,6 @@ class R2dbcTransactionsTest {
         site = Site.shared("main");
         shop.start(shop.pool(site));
         sales = shop.sales();
-    }
-
-    @AfterAll
-    void stop() {
-        shop.close();
     }
 
     private static void await(Mono<?> call) {

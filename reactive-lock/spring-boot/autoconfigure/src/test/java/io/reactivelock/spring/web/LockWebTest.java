@@ -1,5 +1,6 @@
 package io.reactivelock.spring.web;
 
+import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -27,7 +28,6 @@ import java.util.Map;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -87,6 +87,7 @@ class LockWebTest {
             "misplaced", new FencingGuardException(FencingGuardException.Kind.PERMANENT, SECRET, null),
             "unfenced", new UnfencedWriteException(SECRET, null));
 
+    @AutoClose
     private static ConfigurableApplicationContext context;
     private static WebTestClient http;
 
@@ -100,11 +101,6 @@ class LockWebTest {
                 .baseUrl("http://localhost:" + port())
                 .responseTimeout(PATIENCE)
                 .build();
-    }
-
-    @AfterAll
-    static void stop() {
-        context.close();
     }
 
     private static int port() {
