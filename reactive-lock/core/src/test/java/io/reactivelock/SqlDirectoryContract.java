@@ -209,5 +209,4 @@ public abstract class SqlDirectoryContract {
     protected static LockDirectory directory(LockBackend backend) {
         return backend.directory().orElseThrow();
     }
-
 }

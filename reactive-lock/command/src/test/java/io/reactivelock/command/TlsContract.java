@@ -1,6 +1,5 @@
 package io.reactivelock.command;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -15,6 +14,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -43,6 +43,7 @@ abstract class TlsContract {
     private static final String MISNAMED = "(?i)subject alternative|verif";
 
     TestCertificates files;
+
     @AutoClose
     private AutoCloseable server = () -> {};
 

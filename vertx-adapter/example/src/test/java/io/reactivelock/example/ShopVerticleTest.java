@@ -122,8 +122,10 @@ class ShopVerticleTest {
     void answers503WhileAnotherClientHoldsTheLock() {
         insertItem("busy", 1);
         LockClient other = LockClient.create(RedisLockBackend.create(client));
-        Lease lease = Objects.requireNonNull(
-                other.acquire(LockRequest.of("item:busy")).block(Duration.ofMinutes(2)));
+        Lease lease = Objects.requireNonNull(other.acquire(LockRequest.of("item:busy")
+                        .waitTime(Duration.ofMinutes(2))
+                        .leaseTime(Duration.ofMinutes(10)))
+                .block(Duration.ofMinutes(2)));
 
         HttpResponse<String> refused = purchase("busy").join();
 

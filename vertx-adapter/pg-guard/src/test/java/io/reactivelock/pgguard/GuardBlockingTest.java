@@ -1,5 +1,6 @@
 package io.reactivelock.pgguard;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockRequest;
@@ -69,7 +70,7 @@ class GuardBlockingTest {
                         .execute())
                 .compose(made -> guard.withLock(
                         locks,
-                        LockRequest.of("counter"),
+                        LockRequest.of("counter").waitTime(PATIENCE).leaseTime(PATIENCE),
                         lease -> guard.write(
                                         lease.name(),
                                         lease.token(),

@@ -124,7 +124,9 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
                                 .run("id", connection -> recordContext(Future.succeededFuture("work")))),
                         recordContext(future.withLock(
                                 locks,
-                                LockRequest.of(resource + kind),
+                                LockRequest.of(resource + kind)
+                                        .waitTime(PATIENCE)
+                                        .leaseTime(PATIENCE),
                                 lease -> recordContext(Future.succeededFuture("work")))))));
 
         assertThat(seen).hasSize(13).containsOnly(context);
@@ -146,7 +148,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
                 worker,
                 () -> behind.withLock(
                         locks,
-                        LockRequest.of(resource),
+                        LockRequest.of(resource).waitTime(PATIENCE).leaseTime(PATIENCE),
                         lease -> recordContext(behind.write(lease, tx -> recordContext(write(tx))))
                                 .compose(done ->
                                         recordContext(behind.update(resource, lease.token(), insert(), Tuple.tuple())))

@@ -1,10 +1,12 @@
 package io.reactivelock.vertx;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.resource.ClientResources;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.testservers.RedisExtension;
@@ -89,7 +91,10 @@ class EventLoopBlockingTest {
     }
 
     private VertxLockClient client() {
-        return VertxLockClient.create(vertx, RedisLockBackend.create(redis));
+        return VertxLockClient.create(
+                vertx,
+                RedisLockBackend.create(redis),
+                LockClientOptions.defaults().disposeTimeout(PATIENCE));
     }
 
     private Future<List<Boolean>> useEveryCall(VertxLockClient client) {

@@ -1,10 +1,10 @@
 package io.reactivelock.speed.adapter;
 
-import org.junit.jupiter.api.AutoClose;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.speed.harness.RedisStats;
 import io.reactivelock.testservers.RedisServer;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.mongodb;
 
-import org.junit.jupiter.api.AutoClose;
 import static com.mongodb.client.model.Updates.inc;
 import static io.reactivelock.fencing.RecordGuardContract.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -31,6 +30,7 @@ import org.bson.BsonBoolean;
 import org.bson.BsonDocument;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;

@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.r2dbc;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,6 +25,7 @@ import reactor.core.publisher.Mono;
 public abstract class DurabilityContract extends GuardContract<Database> {
     @AutoClose
     private static PostgresServer server;
+
     private static Database waiting;
 
     protected DurabilityContract(GuardPair<Database> pair) {

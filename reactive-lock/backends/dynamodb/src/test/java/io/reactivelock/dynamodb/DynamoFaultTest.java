@@ -152,9 +152,9 @@ class DynamoFaultTest implements KilledClientContract {
         assertFails(backend.tryAcquire(command("silent", holder())), Kind.UNKNOWN);
         proxy.heal();
         proxy.cut(Cut.RESET);
-        assertFails(DynamoLockBackend.create(directClient, "no-table").tryAcquire(command("a", holder())), Kind.PERMANENT);
+        assertFails(
+                DynamoLockBackend.create(directClient, "no-table").tryAcquire(command("a", holder())), Kind.PERMANENT);
     }
-
 
     @Test
     @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")

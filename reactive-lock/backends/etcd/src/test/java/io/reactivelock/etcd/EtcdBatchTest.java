@@ -1,6 +1,5 @@
 package io.reactivelock.etcd;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
 import static io.reactivelock.Waiting.PATIENCE;
@@ -33,6 +32,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;

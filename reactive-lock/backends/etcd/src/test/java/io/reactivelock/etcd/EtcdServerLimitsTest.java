@@ -157,5 +157,4 @@ class EtcdServerLimitsTest {
         get(backend.leave("a", waiter).thenReturn(true));
         assertThat(get(backend.release("a", holder))).isTrue();
     }
-
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.jdbc;
 
-import org.junit.jupiter.api.AutoClose;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
@@ -9,6 +8,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;

@@ -1,12 +1,12 @@
 package io.reactivelock.jdbc;
 
-import org.junit.jupiter.api.AutoClose;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.Refusal;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 

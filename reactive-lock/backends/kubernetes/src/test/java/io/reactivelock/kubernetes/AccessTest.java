@@ -113,5 +113,4 @@ class AccessTest {
             account.close();
         }
     }
-
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.kubernetes;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.kubernetes.TestNamespace.LEASE;
 
 import io.reactivelock.spi.LockBackend;
@@ -19,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.ExtendWith;

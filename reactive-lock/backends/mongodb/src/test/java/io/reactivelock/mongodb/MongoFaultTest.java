@@ -214,7 +214,6 @@ class MongoFaultTest implements KilledClientContract {
         impatient.close().block(PATIENCE);
     }
 
-
     @Test
     @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
     void aCancelAtAnyMomentLeavesNoLock() {

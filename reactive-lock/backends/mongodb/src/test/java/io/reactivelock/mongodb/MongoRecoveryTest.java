@@ -1,6 +1,5 @@
 package io.reactivelock.mongodb;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 
 import com.mongodb.reactivestreams.client.MongoClient;
@@ -15,6 +14,7 @@ import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;

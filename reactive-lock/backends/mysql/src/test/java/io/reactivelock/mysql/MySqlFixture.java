@@ -116,7 +116,6 @@ final class MySqlFixture implements AutoCloseable {
                 .collectList();
     }
 
-
     ConnectionPool pool(ConnectionFactory factory, int size) {
         ConnectionPool created = new ConnectionPool(ConnectionPoolConfiguration.builder(factory)
                 .initialSize(0)

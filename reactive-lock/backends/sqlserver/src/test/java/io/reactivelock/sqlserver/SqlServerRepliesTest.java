@@ -155,7 +155,6 @@ class SqlServerRepliesTest implements MovedEndpointContract {
         });
     }
 
-
     @Override
     public Deployment deploy(OldServer old) {
         script = this::primary;

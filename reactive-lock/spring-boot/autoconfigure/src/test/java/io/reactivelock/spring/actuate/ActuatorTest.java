@@ -1,6 +1,5 @@
 package io.reactivelock.spring.actuate;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +13,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -38,6 +38,7 @@ import tools.jackson.databind.json.JsonMapper;
 class ActuatorTest {
     @AutoClose
     private static ConfigurableApplicationContext context;
+
     private static String actuator;
     private static WebTestClient web;
     private static LockClient locks;

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.actuate;
 
-import org.junit.jupiter.api.AutoClose;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,6 +15,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -25,6 +25,7 @@ class LockActivityTest {
 
     @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+
     private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
     private final LockActivity activity = new LockActivity(time);
     private final LockClient locks = client(activity);

@@ -162,7 +162,7 @@ class FencingGuardBeanTest {
                     Long written = context.getBean(R2dbcFencingGuard.class)
                             .withLock(
                                     context.getBean(LockClient.class),
-                                    LockRequest.of("item:1"),
+                                    LockRequest.of("item:1").waitTime(PATIENCE).leaseTime(PATIENCE),
                                     lease -> context.getBean(R2dbcFencingGuard.class)
                                             .update("UPDATE stock SET units = units - 1 WHERE id = 1", it -> it))
                             .block(PATIENCE);

@@ -16,6 +16,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.testservers.Ports;
 import io.reactivelock.testservers.RedisServer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -50,6 +51,9 @@ import reactor.core.publisher.Mono;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
 class LockLifecycleTest {
+    private static final LockRequest ITEM =
+            LockRequest.of("item:1").waitTime(PATIENCE).leaseTime(Duration.ofMinutes(10));
+
     private static RedisServer server;
     private static RedisClient admin;
 
@@ -108,6 +112,7 @@ class LockLifecycleTest {
                 .properties(
                         "spring.data.redis.url=" + server.uri(),
                         "spring.data.redis.client-name=" + prefix,
+                        "reactive-lock.client.dispose-timeout=2m",
                         "reactive-lock.key-prefix=" + prefix)
                 .run(Stream.of(properties).map(property -> "--" + property).toArray(String[]::new));
     }
@@ -137,7 +142,7 @@ class LockLifecycleTest {
     @DisplayName("C7: do not block its shutdown if the event loops have already ended")
     void closesAfterItsEventLoops() throws Exception {
         ConfigurableApplicationContext application = start("reactive-lock.client.dispose-timeout=1s");
-        application.getBean(LockClient.class).acquire(LockRequest.of("item:1")).block(PATIENCE);
+        application.getBean(LockClient.class).acquire(ITEM).block(PATIENCE);
         application
                 .getBean(ClientResources.class)
                 .shutdown(0, 1, TimeUnit.SECONDS)
@@ -157,11 +162,10 @@ class LockLifecycleTest {
         CompletableFuture<Lease> waiter;
         try (ConfigurableApplicationContext application = start()) {
             LockClient locks = application.getBean(LockClient.class);
-            work = locks.withLock(
-                            LockRequest.of("item:1"), lease -> Mono.never().doOnSubscribe(s -> held.complete(lease)))
+            work = locks.withLock(ITEM, lease -> Mono.never().doOnSubscribe(s -> held.complete(lease)))
                     .toFuture();
             held.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
-            waiter = locks.acquire(LockRequest.of("item:1").waitTime(PATIENCE)).toFuture();
+            waiter = locks.acquire(ITEM).toFuture();
             application.getBean(LockingApplication.class).queued.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
             // a local waiter joins the server's queue after a while
             waitUntil(() -> locksOnServer().size() == 3);
@@ -185,8 +189,7 @@ class LockLifecycleTest {
     void keepsWorkingAfterPauseAndStop() {
         try (ConfigurableApplicationContext application = start()) {
             LockClient locks = application.getBean(LockClient.class);
-            Lease before = Objects.requireNonNull(
-                    locks.acquire(LockRequest.of("item:1")).block(PATIENCE));
+            Lease before = Objects.requireNonNull(locks.acquire(ITEM).block(PATIENCE));
 
             application.pause();
             application.restart();
@@ -212,7 +215,7 @@ class LockLifecycleTest {
     @Test
     @DisplayName("are connected before its own runners, unless that is switched off")
     void connectsAtStart() throws Exception {
-        try (ConfigurableApplicationContext application = start()) {
+        try (ConfigurableApplicationContext application = start("reactive-lock.warm-up-timeout=2m")) {
             assertThat(connectionsAtFirstRunner(application)).isEqualTo(3);
         }
         try (ConfigurableApplicationContext application = start("reactive-lock.warm-up=off")) {

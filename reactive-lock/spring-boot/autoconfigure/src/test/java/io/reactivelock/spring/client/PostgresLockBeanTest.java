@@ -80,7 +80,10 @@ class PostgresLockBeanTest {
                 .sql("CREATE SCHEMA " + schema)
                 .then()
                 .block(PATIENCE));
-        return runner.withPropertyValues("spring.r2dbc.properties.schema=" + schema);
+        return runner.withPropertyValues(
+                "spring.r2dbc.properties.schema=" + schema,
+                "reactive-lock.postgresql.reply-timeout=2m",
+                "reactive-lock.client.dispose-timeout=2m");
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.client;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;

@@ -142,7 +142,9 @@ class ShedLockJobTest {
                 .block(PATIENCE));
         runsOnOneInstance(
                 database.withPropertyValues(
-                        "spring.r2dbc.properties.schema=" + id, "reactive-lock.postgresql.initialize-schema=always"),
+                        "spring.r2dbc.properties.schema=" + id,
+                        "reactive-lock.postgresql.initialize-schema=always",
+                        "reactive-lock.postgresql.reply-timeout=2m"),
                 PostgresLockBackend.class);
     }
 }

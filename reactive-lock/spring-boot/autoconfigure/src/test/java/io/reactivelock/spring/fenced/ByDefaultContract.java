@@ -1,9 +1,8 @@
 package io.reactivelock.spring.fenced;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
-import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -35,6 +34,7 @@ import java.util.stream.Stream;
 import org.jooq.DSLContext;
 import org.jooq.SQLDialect;
 import org.jooq.impl.DSL;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Named;
@@ -61,6 +61,7 @@ import reactor.util.context.ContextView;
 abstract class ByDefaultContract {
     @AutoClose
     private ConfigurableApplicationContext application;
+
     private Bank bank;
     private DatabaseClient client;
     private LockClient locks;

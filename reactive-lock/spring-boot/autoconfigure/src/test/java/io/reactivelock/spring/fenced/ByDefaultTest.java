@@ -1,6 +1,7 @@
 package io.reactivelock.spring.fenced;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.testservers.PostgresServer;
 import org.junit.jupiter.api.Tag;

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.fenced;
 
-
 import static io.reactivelock.Waiting.PATIENCE;
+
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;

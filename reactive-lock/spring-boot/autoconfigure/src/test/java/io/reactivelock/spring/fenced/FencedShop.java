@@ -154,7 +154,6 @@ final class FencedShop implements AutoCloseable {
         return guard.advance(lease.name(), new FencingToken(lease.token().value() + 1, new Holder(1, 1)));
     }
 
-
     int units(String sku) {
         return get(unfenced.findById(sku).map(item -> item.units).defaultIfEmpty(-1));
     }

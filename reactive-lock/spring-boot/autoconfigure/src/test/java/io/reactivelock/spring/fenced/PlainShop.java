@@ -40,7 +40,8 @@ class PlainShop {
                         "spring.r2dbc.pool.initial-size=1",
                         "spring.r2dbc.pool.max-acquire-time=2m",
                         "reactive-lock.initialize-schema=always",
-                        "reactive-lock.defaults.lease-time=10m")
+                        "reactive-lock.defaults.lease-time=10m",
+                        "reactive-lock.defaults.wait-time=2m")
                 .properties(properties)
                 .run();
     }

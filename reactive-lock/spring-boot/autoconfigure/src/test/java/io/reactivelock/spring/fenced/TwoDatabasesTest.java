@@ -1,6 +1,5 @@
 package io.reactivelock.spring.fenced;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -16,6 +15,7 @@ import io.reactivelock.spring.locked.LockedAutoConfiguration;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import java.util.UUID;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.idempotency;
 
 import static io.reactivelock.Waiting.waitUntil;
+
 import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;

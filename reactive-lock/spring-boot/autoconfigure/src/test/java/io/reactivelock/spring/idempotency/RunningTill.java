@@ -1,6 +1,7 @@
 package io.reactivelock.spring.idempotency;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.testservers.PostgresServer;
 import java.net.URI;
@@ -52,6 +53,7 @@ final class RunningTill implements AutoCloseable {
                         "spring.r2dbc.pool.max-acquire-time=2m",
                         "reactive-lock.initialize-schema=always",
                         "reactive-lock.defaults.lease-time=10m",
+                        "reactive-lock.defaults.wait-time=2m",
                         "reactive-lock.idempotency.time-limit=5m",
                         "reactive-lock.idempotency.max-queue-time=5m",
                         "reactive-lock.idempotency.paths=/listed/**");
@@ -67,7 +69,6 @@ final class RunningTill implements AutoCloseable {
                 .block(PATIENCE);
         return url + (url.contains("?") ? "&" : "?") + "schema=" + schema;
     }
-
 
     static boolean isReplay(HttpResponse<?> response) {
         return response.headers().allValues("Idempotent-Replayed").equals(List.of("true"));

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.idempotency;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.spring.idempotency.IdempotencyTest.FORM;
 import static io.reactivelock.spring.idempotency.IdempotencyTest.multipart;
 import static io.reactivelock.spring.idempotency.RunningTill.isReplay;
@@ -12,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.security.Principal;
 import java.util.List;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;

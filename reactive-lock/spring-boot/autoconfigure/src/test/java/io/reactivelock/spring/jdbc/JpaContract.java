@@ -1,6 +1,5 @@
 package io.reactivelock.spring.jdbc;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -30,6 +29,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
@@ -52,6 +52,7 @@ import reactor.core.scheduler.Schedulers;
 abstract class JpaContract {
     @AutoClose
     ConfigurableApplicationContext context;
+
     Sales sales;
 
     /** Connects outside the application's pool. */
@@ -210,7 +211,8 @@ abstract class JpaContract {
         CountDownLatch haveRead = new CountDownLatch(JpaShop.POOL_SIZE);
         ExecutorService requests = Executors.newCachedThreadPool();
         List<Future<?>> waiters;
-        try (HeldLock holder = context.getBean(BlockingLockClient.class).acquire(LockRequest.of("item:" + sku))) {
+        try (HeldLock holder = context.getBean(BlockingLockClient.class)
+                .acquire(LockRequest.of("item:" + sku).waitTime(PATIENCE).leaseTime(PATIENCE))) {
             waiters = Stream.<Future<?>>generate(() -> requests.submit(() -> inView(entities -> {
                         entities.find(Stock.class, sku);
                         haveRead.countDown();

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.jdbc;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
 import io.reactivelock.shedlock.ReactiveLockProvider;

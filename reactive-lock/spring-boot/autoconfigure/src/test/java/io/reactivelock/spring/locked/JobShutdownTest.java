@@ -66,8 +66,7 @@ class JobShutdownTest {
                     Thread shutdown = new Thread(context::close);
                     shutdown.start();
                     try {
-                        waitUntil(() ->
-                                        !shutdown.isAlive() || LeaderShutdownTest.isWaitingIn(shutdown, "stopBeans"));
+                        waitUntil(() -> !shutdown.isAlive() || LeaderShutdownTest.isWaitingIn(shutdown, "stopBeans"));
                         assertThat(lease.isValid()).as("the lock is still held").isTrue();
                         assertThat(call(jobs, !isReactive)).as("the other job").isEmpty();
                     } finally {

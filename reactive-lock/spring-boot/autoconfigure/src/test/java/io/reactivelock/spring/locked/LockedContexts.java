@@ -1,6 +1,7 @@
 package io.reactivelock.spring.locked;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;

@@ -64,7 +64,7 @@ class MySqlAloneTest {
 
     /** A user's program, for a class loader of its own. */
     public static final class Sales {
-    
+
         private Sales() {}
 
         /** Starts the shop, sells one unit, and fails after a second sale. */

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.mysql;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,6 +32,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -66,8 +66,10 @@ class MySqlShopTest {
     static final MySqlExtension MYSQL = new MySqlExtension();
 
     MySqlDatabase database;
+
     @AutoClose
     ConfigurableApplicationContext application;
+
     Checkout checkout;
     String sku = "";
 

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.shapes;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
@@ -17,6 +16,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -32,6 +32,7 @@ import org.springframework.jdbc.core.JdbcTemplate;
 class ForeignSourcesTest {
     @AutoClose
     private final JdbcShop shop = new JdbcShop();
+
     private final Site main = Site.shared("main");
     private final String sku = Site.newSku();
 
@@ -128,8 +129,7 @@ class ForeignSourcesTest {
                     .isInstanceOf(SQLException.class)
                     .hasMessageContaining("a variable of type DataSource");
             assertThatNoException()
-                    .isThrownBy(
-                            () -> pool.getConnection(PATIENCE.toMillis()).close());
+                    .isThrownBy(() -> pool.getConnection(PATIENCE.toMillis()).close());
         });
 
         assertThat(output).containsOnlyOnce("borrows a DruidPooledConnection from the pool 'dataSource'");

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.shapes;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -14,6 +13,7 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,6 +25,7 @@ import org.springframework.transaction.annotation.Transactional;
 class JdbcJobTest {
     @AutoClose
     private final JdbcShop shop = new JdbcShop(Report.class);
+
     private final Site main = Site.shared("main");
     private final String sku = Site.newSku();
     private final AtomicInteger refusals = new AtomicInteger();

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.shapes;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -23,6 +22,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -43,6 +43,7 @@ import reactor.util.retry.Retry;
 class JdbcPoolsTest {
     @AutoClose
     private final JdbcShop shop = new JdbcShop();
+
     private final Site main = Site.shared("main");
     private final String sku = Site.newSku();
 
@@ -193,8 +194,7 @@ class JdbcPoolsTest {
                     assertThatThrownBy(lockedRead::run).hasMessageContaining("has not caught up within 1s");
                     replica.execute("SELECT pg_wal_replay_resume()");
                     Mono.fromRunnable(lockedRead)
-                            .retryWhen(Retry.max(PATIENCE.toSeconds())
-                                    .filter(FencingGuardException.class::isInstance))
+                            .retryWhen(Retry.max(PATIENCE.toSeconds()).filter(FencingGuardException.class::isInstance))
                             .subscribeOn(Schedulers.boundedElastic())
                             .block(PATIENCE);
                 } else {

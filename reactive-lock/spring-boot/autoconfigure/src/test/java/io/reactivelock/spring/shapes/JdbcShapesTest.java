@@ -1,6 +1,5 @@
 package io.reactivelock.spring.shapes;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -41,6 +40,7 @@ import org.hibernate.engine.jdbc.connections.spi.AbstractDataSourceBasedMultiTen
 import org.hibernate.engine.jdbc.connections.spi.MultiTenantConnectionProvider;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -69,6 +69,7 @@ import org.springframework.orm.jpa.vendor.HibernateJpaVendorAdapter;
 class JdbcShapesTest {
     @AutoClose
     private final JdbcShop shop = new JdbcShop(Named.class);
+
     private Site main = Site.shared("main");
     private String[] settings = {};
 

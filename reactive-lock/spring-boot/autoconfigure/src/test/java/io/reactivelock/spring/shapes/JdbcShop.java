@@ -1,6 +1,7 @@
 package io.reactivelock.spring.shapes;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.spring.Locked;

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.shapes;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.shapes.R2dbcShop.asTenant;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -21,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -41,6 +41,7 @@ import reactor.util.retry.Retry;
 class R2dbcShapesTest {
     @AutoClose
     private final R2dbcShop shop = new R2dbcShop();
+
     private final Site main = Site.shared("main");
 
     /** The shapes whose names begin with TENANT write to another database. */
@@ -211,9 +212,7 @@ class R2dbcShapesTest {
                 replica.execute("SELECT pg_wal_replay_pause()");
                 shop.sales().locked("a", shop.sale("plain", "a")).block(PATIENCE);
 
-                assertThat(read.block(PATIENCE))
-                        .as("a read without a lock")
-                        .isZero();
+                assertThat(read.block(PATIENCE)).as("a read without a lock").isZero();
                 assertThatThrownBy(() -> lockedRead.block(PATIENCE)).hasStackTraceContaining("has not caught up");
                 replica.execute("SELECT pg_wal_replay_resume()");
                 lockedRead

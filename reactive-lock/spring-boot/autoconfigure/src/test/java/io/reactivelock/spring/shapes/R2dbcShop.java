@@ -1,6 +1,7 @@
 package io.reactivelock.spring.shapes;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
 import io.r2dbc.spi.Connection;

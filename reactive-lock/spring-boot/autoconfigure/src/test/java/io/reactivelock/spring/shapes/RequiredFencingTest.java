@@ -1,6 +1,5 @@
 package io.reactivelock.spring.shapes;
 
-import org.junit.jupiter.api.AutoClose;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,6 +23,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.assertj.core.api.AbstractThrowableAssert;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +42,7 @@ class RequiredFencingTest {
 
     @AutoClose
     private final JdbcShop shop = new JdbcShop();
+
     private final Site main = Site.shared("main");
 
     static class Exempt {
@@ -120,8 +121,7 @@ class RequiredFencingTest {
     @Test
     void acceptsMethodsWithFencedFalse() {
         try (ConfigurableApplicationContext context = start(onJdbc(Exempt.class))) {
-            assertThat(context.getBean(Exempt.class).send().block(PATIENCE))
-                    .isEqualTo("sent");
+            assertThat(context.getBean(Exempt.class).send().block(PATIENCE)).isEqualTo("sent");
         }
     }
 

@@ -1,8 +1,8 @@
 package io.reactivelock.spring.internal.aop;
 
 import static io.reactivelock.Waiting.PATIENCE;
-import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.Waiting.get;
+import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.spring.locked.LockedContexts.leaseName;
 import static io.reactivelock.spring.locked.LockedContexts.token;
 import static io.reactivelock.spring.locked.LockedContexts.withLocks;
@@ -278,7 +278,6 @@ class LockedTest {
         return withLocks().withUserConfiguration(Shops.class).withPropertyValues("shop.region=eu", "shop.hurry=5m");
     }
 
-
     private static Lease otherHolder(ConfigurableApplicationContext context) {
         return get(context.getBean(LockClient.class).acquire(OTHERS));
     }
@@ -517,8 +516,7 @@ class LockedTest {
             withLocks()
                     .withBean(Rents.class, RentsByHour::new)
                     .withPropertyValues("spring.aop.proxy-target-class=" + proxyTargetClass)
-                    .run(context -> assertThat(
-                                    get(context.getBean(Rents.class).rent("car")))
+                    .run(context -> assertThat(get(context.getBean(Rents.class).rent("car")))
                             .as(proxyTargetClass)
                             .isEqualTo("rent:car"));
         }

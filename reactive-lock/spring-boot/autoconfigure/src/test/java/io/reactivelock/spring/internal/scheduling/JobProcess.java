@@ -1,6 +1,7 @@
 package io.reactivelock.spring.internal.scheduling;
 
 import static io.reactivelock.Waiting.PATIENCE;
+
 import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;

@@ -325,10 +325,10 @@ class OncePerPeriodTest {
         assertThat(job.succeeds().flux().blockFirst(PATIENCE)).isOne();
 
         eventually(() -> assertThat(output)
-                        .contains("Unfinished.blocking failed with java.lang.IllegalStateException: no paper")
-                        .contains("Unfinished.reactive failed with java.lang.IllegalStateException: no ink")
-                        .contains("Unfinished.endless was cancelled")
-                        .doesNotContain("Unfinished.succeeds"));
+                .contains("Unfinished.blocking failed with java.lang.IllegalStateException: no paper")
+                .contains("Unfinished.reactive failed with java.lang.IllegalStateException: no ink")
+                .contains("Unfinished.endless was cancelled")
+                .doesNotContain("Unfinished.succeeds"));
     }
 
     @Test
