@@ -21,6 +21,7 @@ import reactor.core.publisher.Mono;
 /**
  * Transaction manager that checks the innermost lease, if there is one, at the start of each read-write transaction.
  * {@code REQUIRES_NEW} is exempt, because the inner transaction would wait for the fence that the outer one holds.
+ * It is opt-in: by default, the pool proxies in {@code internal.pools} fence transactions.
  */
 @SuppressWarnings("serial") // like its superclass: a transaction manager is never serialised
 final class FencedTransactionManager extends R2dbcTransactionManager {

@@ -50,6 +50,7 @@ public final class AdvancingClients {
                         fence.state() == PoolState.FENCED && fence.guard().equals(guard));
     }
 
+    /** The backend advances a fence that it finds as a key in the acquire's Context. */
     private BlockingLockClient create(FencingGuard guard) {
         Context wanted = Context.of(guard.fence(), guard);
         return BlockingLockClient.create(new DelegatingLockClient(locks) {

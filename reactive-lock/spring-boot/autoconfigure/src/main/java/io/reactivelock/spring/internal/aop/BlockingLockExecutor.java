@@ -68,11 +68,11 @@ record BlockingLockExecutor(
                     TestTransactionFence.aboveFence(request, activeGuard),
                     TestTransactionFence.withTokenCheck(work, activeGuard));
         }
-        // On JDBC, the fence advances on the work's own connection, because the pool may have no second one.
-        boolean advancesLater =
+        // On JDBC, the grant or the first statement advances the fence, because the pool may have no spare connection.
+        boolean advancesImplicitly =
                 activeGuard.fence() instanceof DataSource && (pools == null || pools.advancesAtFirstStatement());
         BlockingLockClient client =
-                advancesLater ? advancing.of(activeGuard, pools).orElse(locks) : locks.guard(activeGuard);
+                advancesImplicitly ? advancing.of(activeGuard, pools).orElse(locks) : locks.guard(activeGuard);
         return execute(isGuardNamed ? client.fencedOnlyBy(activeGuard) : client, request, work);
     }
 
@@ -92,7 +92,7 @@ record BlockingLockExecutor(
      * Advances the fence now instead of at the first statement. Does nothing inside a transaction, where waiting for a
      * second connection could deadlock the pool.
      */
-    Mono<Void> deferredAdvance(LockRequest request, Lease lease) {
+    Mono<Void> advanceNow(LockRequest request, Lease lease) {
         FencedPools fenced = pools;
         if (fenced == null || !HAS_JDBC || TransactionSynchronizationManager.isActualTransactionActive()) {
             return Mono.empty();

@@ -48,7 +48,7 @@ record BlockingLockedMethod(
                 return executor.execute(request, lease -> lockAndProceed(call, locks, index + 1));
             }
             ThreadLeases.Call<Optional<Object>, Throwable> work = () -> lockAndProceed(call, locks, index + 1);
-            Function<Lease, Mono<Void>> advance = lease -> executor.deferredAdvance(request, lease);
+            Function<Lease, Mono<Void>> advance = lease -> executor.advanceNow(request, lease);
             return new BlockingJob<Throwable>(job.runner(), executor::execute, advance, request, work).run();
         }
         if (policy == null) {

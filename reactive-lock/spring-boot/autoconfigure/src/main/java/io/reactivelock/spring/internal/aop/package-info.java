@@ -18,8 +18,10 @@
  *   <li>The executor releases the lock.
  * </ol>
  *
- * <p>At startup, {@code LockAttributeParser} validates the annotations, {@code GuardResolver} selects their guards, and
- * {@code FencingVerifier} reports methods whose lease cannot reach a fenced pool.
+ * <p>At startup, {@code LockAttributeParser} validates the annotations, and {@code FencingVerifier} reports methods
+ * whose lease cannot reach a fenced pool. {@code GuardResolver} selects a method's guard, at the latest on first use.
+ *
+ * <p>A tag such as (E2) in a comment names a rule in {@code docs/spec.md}.
  */
 @NullMarked
 package io.reactivelock.spring.internal.aop;

@@ -19,7 +19,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * Proxies each physical {@link ConnectionFactory}, whether it is a bean or a bean's target. The proxy goes inside
- * Spring's wrappers and routers, so that it sees every commit.
+ * Spring's wrappers and routers, so that it sees every commit. A router is proxied too, for unreachable targets.
  */
 @SuppressWarnings("serial") // like its superclass: a post-processor is never serialised
 public final class ConnectionFactoryPostProcessor extends PoolPostProcessor<ConnectionFactory> {

@@ -29,7 +29,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Proxies each physical {@link DataSource}, whether it is a bean or a bean's target. The proxy goes inside wrappers and
- * routers, so that it sees every commit.
+ * routers, so that it sees every commit. A router is proxied too, for targets that cannot be reached.
  */
 @SuppressWarnings("serial") // like its superclass: a post-processor is never serialised
 public final class DataSourcePostProcessor extends PoolPostProcessor<DataSource> {

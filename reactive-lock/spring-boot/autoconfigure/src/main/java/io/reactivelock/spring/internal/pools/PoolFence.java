@@ -23,6 +23,8 @@ import reactor.util.Loggers;
  * a replica, behind a possible router              a plain connection, and a warning is logged
  * no schema, no privileges, or another product     a plain connection, and a warning is logged
  * </pre>
+ *
+ * <p>On the primary JDBC pool, a missing schema fails the lock holder instead, unless the locks are in memory.
  */
 public abstract class PoolFence {
     private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);

@@ -20,7 +20,7 @@
  *   <li>The {@code @Locked} interceptor (see the {@code aop} package) acquires the lock before the transaction begins,
  *       and binds the lease to the thread in {@code ThreadLeases}.
  *   <li>The transaction manager or a repository calls the proxy, which leads to {@code JdbcPoolFence.checkOut}.
- *   <li>That method borrows from the real pool, and {@code JdbcFencingGuard} wraps the result in a
+ *   <li>That method calls the guard's {@code DataSource}, which borrows from the real pool and returns a
  *       {@code FencedConnection}. Callers without a lock get the wrapper too, because their thread may acquire one
  *       later.
  *   <li>The connection looks up the thread's leases for each statement. The first statement advances the fence, unless
