@@ -37,7 +37,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -62,8 +62,6 @@ class RedisReshardTest {
     private final Set<Class<?>> redirections = ConcurrentHashMap.newKeySet();
     private final Holder owner = holder();
     private int to;
-
-    @AutoClose("dispose")
     private Disposable watching;
 
     @BeforeAll
@@ -91,6 +89,11 @@ class RedisReshardTest {
                 .ofType(RedirectionEventSupport.class)
                 .filter(event -> event.getSlot() == slot(name))
                 .subscribe(event -> redirections.add(event.getClass()));
+    }
+
+    @AfterEach
+    void stopWatching() {
+        watching.dispose();
     }
 
     private static int slot(String name) {

@@ -7,6 +7,7 @@ import io.reactivelock.LockBackendException.Kind
 import io.reactivelock.LockClient
 import io.reactivelock.LockClientOptions
 import io.reactivelock.LockRequest
+import io.reactivelock.LogCapture
 import io.reactivelock.testkit.FaultyLockBackend
 import io.reactivelock.testkit.InMemoryLockBackend
 import io.reactivelock.testkit.LockFault
@@ -44,8 +45,6 @@ import org.junit.jupiter.api.Test
 import org.junit.jupiter.api.assertThrows
 import reactor.core.scheduler.Schedulers
 import reactor.test.scheduler.VirtualTimeScheduler
-import reactor.test.util.TestLogger
-import reactor.util.Loggers
 
 @ChangesJvm("replaces the loggers")
 class CoroutineLockClientTest {
@@ -67,8 +66,7 @@ class CoroutineLockClientTest {
     @Test
     @DisplayName("C15: a stalled collector causes one warning, and a slow flow causes none")
     fun warnsOfAStalledCollector() = runBlocking<Unit> {
-        val log = TestLogger()
-        Loggers.useCustomLoggers { log }
+        val log = LogCapture()
         val time = VirtualTimeScheduler.create()
         val options = LockClientOptions.defaults().scheduler(time)
         val virtual = CoroutineLockClient(LockClient.create(InMemoryLockBackend.create(time), options))
@@ -166,8 +164,7 @@ class CoroutineLockClientTest {
         val network = FaultyLockBackend.around(server.anotherClient(), Schedulers.parallel())
         network.always(LockOperation.RELEASE, LockFault.refuse(Kind.PERMANENT))
         val failing = LockClient.create(network)
-        val log = TestLogger()
-        Loggers.useCustomLoggers { log }
+        val log = LogCapture()
         try {
             assertThat(CoroutineLockClient(failing).withLock(request) { 42 }).isEqualTo(42)
             assertThat(log.errContent).contains("Could not release lock 'lock'")
