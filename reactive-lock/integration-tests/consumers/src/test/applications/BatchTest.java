@@ -1,5 +1,6 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -46,7 +47,7 @@ class BatchTest {
                             .writer(chunk -> {
                                 chunk.forEach(item -> sql.update(Site.sale("plain", "apple")));
                                 if (chunk.getItems().contains(3) && LOSES.getAndSet(false)) {
-                                    SITE.overtake(HeldLock.current().orElseThrow()).block(Site.PATIENCE);
+                                    SITE.overtake(HeldLock.current().orElseThrow()).block(PATIENCE);
                                 }
                             })
                             .build())

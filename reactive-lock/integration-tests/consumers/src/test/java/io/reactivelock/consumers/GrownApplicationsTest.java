@@ -31,6 +31,7 @@ class GrownApplicationsTest {
     private static final Path OWN = Path.of("src", "test", "applications");
     private static final Path SHAPES = Release.checkout()
             .resolve("reactive-lock/spring-boot/autoconfigure/src/test/java/io/reactivelock/spring/shapes");
+    private static final Path CORE = Release.checkout().resolve("reactive-lock/core/src/test/java/io/reactivelock");
     private static final String BOOT = "org.springframework.boot:spring-boot-starter-";
     private static final String OURS = "io.reactivelock:%s:" + System.getProperty("consumers.version");
 
@@ -110,7 +111,11 @@ class GrownApplicationsTest {
                             + " DevelopmentTest"
                     : "R2dbcShop R2dbcShapesTest R2dbcTransactionsTest";
             String own = isJdbc ? "JdbcSlicesTest" + (isBoot3() ? "" : " BatchTest") : "R2dbcSlicesTest";
-            return Stream.concat(files(SHAPES, "Site Applications " + shapes), files(OWN, "Tests " + own))
+            return Stream.of(
+                            files(CORE, "Waiting"),
+                            files(SHAPES, "Site Applications " + shapes),
+                            files(OWN, "Tests " + own))
+                    .flatMap(each -> each)
                     .toList();
         }
 
