@@ -94,10 +94,6 @@ jobs:
             minutes: 60
             run: set -o pipefail; .ci/spring-boot | tee spring-boot.log
             keep: spring-boot.log
-          - name: application on Quarkus
-            minutes: 60
-            run: set -o pipefail; .ci/quarkus | tee quarkus.log
-            keep: quarkus.log
           - name: races
             minutes: 180
             run: >-

@@ -12,8 +12,8 @@ import org.hibernate.reactive.session.ReactiveConnectionSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The session in a user's work. Its statements pass the barrier of its connection. This handle also rejects a late change
- * that needs no statement, and would be dropped silently.
+ * The session in a user's work. Its statements pass the barrier of its connection. This handle also rejects a late
+ * change that needs no statement, and would be dropped silently.
  */
 final class SessionHandle extends Handle {
     private final ReactiveConnectionSupplier delegate;

@@ -37,9 +37,9 @@ public final class Caller {
     public static void checkLibraries() {
         if (!HAS_VERTX) {
             if (Libraries.isOnlyInApplication(VERTX)) {
-                HiddenPart.logOnce(
-                        "The class loader of reactive-lock-mutiny cannot see Vert.x, so a call leaves its"
-                                + " context, and a lock inside a transaction is not rejected. Load both with one class loader.");
+                HiddenPart.logOnce("The class loader of reactive-lock-mutiny cannot see Vert.x, so a call leaves its"
+                        + " context, and a lock inside a transaction is not rejected."
+                        + " Load both with one class loader.");
             }
             return;
         }
@@ -109,8 +109,8 @@ public final class Caller {
     }
 
     /**
-     * Emits the state of the Hibernate Reactive sessions on the current Vert.x context, also on a worker thread or under
-     * {@code await()}.
+     * Emits the state of the Hibernate Reactive sessions on the current Vert.x context, also on a worker thread or
+     * under {@code await()}.
      */
     public Mono<SessionState> sessionState() {
         return HAS_VERTX ? HibernateSessions.state() : Mono.just(SessionState.NONE);

@@ -34,6 +34,7 @@ public final class ShopServers implements QuarkusTestResourceLifecycleManager {
         String redis = RedisServer.shared().uri();
         return Map.of(
                 "shop.redis", redis,
+                "reactive-lock.redis.url", redis,
                 "quarkus.redis.hosts", redis,
                 "quarkus.datasource.reactive.url", url,
                 "quarkus.datasource.jdbc.url", "jdbc:" + url,

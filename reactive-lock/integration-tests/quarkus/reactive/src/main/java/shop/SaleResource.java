@@ -7,7 +7,7 @@ import jakarta.ws.rs.POST;
 import jakarta.ws.rs.Path;
 
 @Path("/sell/{sku}")
-public class Shop {
+public class SaleResource {
     @POST
     @Locked("item:{sku}")
     @WithTransaction

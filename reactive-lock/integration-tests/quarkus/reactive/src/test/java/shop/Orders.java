@@ -1,0 +1,82 @@
+package shop;
+
+import io.quarkus.hibernate.reactive.panache.Panache;
+import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
+import io.reactivelock.mutiny.MutinyLease;
+import io.reactivelock.quarkus.Locked;
+import io.smallrye.mutiny.Uni;
+import jakarta.inject.Inject;
+import jakarta.ws.rs.POST;
+import jakarta.ws.rs.Path;
+import jakarta.ws.rs.WebApplicationException;
+
+/** Correct and mistaken ways to call {@link SaleResource#sell}. */
+@Path("/orders")
+public class Orders {
+    @Inject
+    SaleResource shop;
+
+    @Inject
+    MutinyFencingGuard guard;
+
+    @POST
+    @Path("pair/{first}/{second}")
+    @Locked({"item:{first}", "item:{second}"})
+    @WithTransaction
+    public Uni<Integer> pair(String first, String second) {
+        return shop.sell(first).chain(() -> shop.sell(second));
+    }
+
+    @POST
+    @Path("declined/{sku}")
+    @Locked("item:{sku}")
+    @WithTransaction
+    public Uni<Integer> declined(String sku) {
+        return shop.sell(sku).call(Panache::flush).onItem().failWith(() -> new WebApplicationException(402));
+    }
+
+    @POST
+    @Path("short-wait/{sku}")
+    @Locked(value = "item:{sku}", waitTime = "200ms")
+    @WithTransaction
+    public Uni<Integer> shortWait(String sku) {
+        return shop.sell(sku);
+    }
+
+    /** Another holder takes over between two transactions under one lock. */
+    @POST
+    @Path("stale/{sku}")
+    @Locked(value = "item:{sku}", fenced = false)
+    public Uni<Integer> stale(String sku) {
+        Uni<Void> takeOver = Uni.createFrom().context(context -> {
+            MutinyLease lease = MutinyLease.current(context).orElseThrow();
+            return guard.advance(lease.name(), new FencingToken(lease.token().value() + 1, lease.token().holder()));
+        });
+        return shop.sell(sku).call(() -> takeOver).chain(() -> shop.sell(sku));
+    }
+
+    @POST
+    @Path("closed-session/{sku}")
+    public Uni<Integer> closedSession(String sku) {
+        return Panache.withSession(() -> Item.findById(sku)).chain(() -> shop.sell(sku));
+    }
+
+    @POST
+    @Path("open-session/{sku}")
+    public Uni<String> openSession(String sku) {
+        return outcome(Item.findById(sku).chain(() -> shop.sell(sku)));
+    }
+
+    @POST
+    @Path("in-transaction/{sku}")
+    @WithTransaction
+    public Uni<String> inTransaction(String sku) {
+        return outcome(shop.sell(sku));
+    }
+
+    private static Uni<String> outcome(Uni<?> sale) {
+        return sale.replaceWith("sold").onFailure().recoverWithItem(Throwable::toString);
+    }
+}

@@ -1,0 +1,171 @@
+package shop;
+
+import io.quarkus.vertx.VertxContextSupport;
+import java.util.concurrent.TimeUnit;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quarkus.hibernate.reactive.panache.Panache;
+import io.quarkus.test.TestReactiveTransaction;
+import io.quarkus.test.common.QuarkusTestResource;
+import io.quarkus.test.common.http.TestHTTPResource;
+import io.quarkus.test.junit.QuarkusTest;
+import io.quarkus.test.vertx.UniAsserter;
+import io.quarkus.test.vertx.RunOnVertxContext;
+import io.reactivelock.LockRequest;
+import io.reactivelock.mutiny.MutinyLease;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.quarkustests.ShopServers;
+import io.smallrye.mutiny.Uni;
+import io.vertx.mutiny.sqlclient.Pool;
+import jakarta.inject.Inject;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The annotation on Hibernate Reactive and Panache, inside Quarkus and over HTTP. */
+@QuarkusTest
+@QuarkusTestResource(ShopServers.class)
+class ShopTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+    /** Five times the size of the pool. */
+    private static final int BURST = 20;
+
+    private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+    @TestHTTPResource("/")
+    URI root;
+
+    @Inject
+    Pool pool;
+
+    @Inject
+    MutinyLockClient locks;
+
+    @Inject
+    SaleResource shop;
+
+    @Inject
+    Reports reports;
+
+    @Test
+    void concurrentSalesLoseNoUpdate() {
+        add("apple");
+
+        assertThat(burst(i -> "/sell/apple")).containsOnly(200);
+        assertThat(sold("apple")).isEqualTo(BURST);
+    }
+
+    @Test
+    void nestedCallsUnderTwoLocksDoNotDeadlock() {
+        add("left");
+        add("right");
+
+        assertThat(burst(i -> i % 2 == 0 ? "/orders/pair/left/right" : "/orders/pair/right/left")).containsOnly(200);
+        assertThat(List.of(sold("left"), sold("right"))).containsOnly(BURST);
+    }
+
+    @Test
+    void nestedCallRollsBackWithItsCaller() {
+        add("pear");
+
+        assertThat(post("/orders/declined/pear").join().statusCode()).isEqualTo(402);
+        assertThat(post("/sell/pear").join().body()).isEqualTo("1");
+    }
+
+    @Test
+    void staleHolderGets409() {
+        add("plum");
+
+        assertThat(post("/orders/stale/plum").join().statusCode()).isEqualTo(409);
+        assertThat(sold("plum")).isEqualTo(1);
+    }
+
+    @Test
+    void busyLockGives503() {
+        add("fig");
+        MutinyLease held = await(locks.acquire(LockRequest.of("item:fig").leaseTime(TIMEOUT).waitTime(TIMEOUT)));
+
+        HttpResponse<String> response = post("/orders/short-wait/fig").join();
+        await(held.release());
+
+        assertThat(response.statusCode()).isEqualTo(503);
+        assertThat(response.headers().firstValue("Retry-After")).isPresent();
+        assertThat(sold("fig")).isZero();
+    }
+
+    @Test
+    void queryInItsOwnSessionDoesNotDeadlockThePool() {
+        add("kiwi");
+
+        assertThat(burst(i -> "/orders/closed-session/kiwi")).containsOnly(200);
+        assertThat(sold("kiwi")).isEqualTo(BURST);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"open-session, Panache.withSession", "in-transaction, take the lock first"})
+    void rejectsAMistakeAndNamesTheFix(String mistake, String fix) {
+        add(mistake);
+
+        assertThat(post("/orders/" + mistake + "/" + mistake).join().body()).contains("IllegalStateException", fix);
+        assertThat(sold(mistake)).isZero();
+    }
+
+    @Test
+    @RunOnVertxContext
+    @TestReactiveTransaction
+    void joinsATestTransaction(UniAsserter asserter) {
+        Item item = new Item();
+        item.sku = "fixture";
+
+        asserter.execute(() -> item.persistAndFlush());
+        asserter.assertEquals(() -> shop.sell("fixture").call(Panache::flush), 1);
+        asserter.assertEquals(() -> number("SELECT count(*) FROM item WHERE sku = 'fixture'"), 0);
+    }
+
+    @Test
+    void jobRunsOncePerPeriod() throws Throwable {
+        reports.triggered.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+        Uni<Integer> runs = number("SELECT count(*) FROM receipt WHERE sku = 'report'");
+        assertThat(await(runs)).isEqualTo(1);
+
+        VertxContextSupport.subscribeAndAwait(reports::report);
+
+        assertThat(await(runs)).isEqualTo(1);
+    }
+
+    private List<Integer> burst(IntFunction<String> path) {
+        var responses = IntStream.range(0, BURST).mapToObj(path).map(this::post).toList();
+        return responses.stream().map(response -> response.join().statusCode()).toList();
+    }
+
+    private CompletableFuture<HttpResponse<String>> post(String path) {
+        HttpRequest request = HttpRequest.newBuilder(root.resolve(path)).timeout(TIMEOUT).POST(HttpRequest.BodyPublishers.noBody()).build();
+        return client.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private void add(String sku) {
+        await(pool.query("INSERT INTO item (sku, sold) VALUES ('" + sku + "', 0)").execute());
+    }
+
+    private int sold(String sku) {
+        return await(number("SELECT sold FROM item WHERE sku = '" + sku + "'"));
+    }
+
+    private Uni<Integer> number(String sql) {
+        return pool.query(sql).execute().map(rows -> rows.iterator().next().getInteger(0));
+    }
+
+    private static <T> T await(Uni<T> call) {
+        return call.await().atMost(TIMEOUT);
+    }
+}
