@@ -1,3 +1,5 @@
+import io.quarkus.hibernate.reactive.panache.PanacheEntityBase;
+import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Result;
 import io.reactivelock.LockClient;
@@ -7,11 +9,11 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.pgguard.VertxFencingGuard;
 import io.reactivelock.redis.RedisLockBackend;
-import io.reactivelock.spring.Fenced;
-import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.*;
 import io.reactivelock.vertx.VertxLockClient;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.Future;
+import jakarta.enterprise.context.ApplicationScoped;
 import org.springframework.data.annotation.Id;
 import org.springframework.data.r2dbc.repository.R2dbcRepository;
 import org.springframework.data.relational.core.mapping.Table;
@@ -31,6 +33,10 @@ abstract class Preamble {
     MutinyFencingGuard mutinyGuard;
 
     abstract Mono<Receipt> pay(Order order);
+}
+
+class Product extends PanacheEntityBase {
+    int sold;
 }
 
 record Order(String id) {}

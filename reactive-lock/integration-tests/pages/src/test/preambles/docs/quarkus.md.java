@@ -1,22 +1,33 @@
+import io.quarkus.scheduler.Scheduled;
 import io.reactivelock.LockRequest;
-import io.reactivelock.LockTimeoutException;
+import io.reactivelock.fencing.mutiny.FencedSessions;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.quarkus.Locked;
 import io.reactivelock.redis.RedisLockBackend;
 import io.smallrye.mutiny.Uni;
-import io.smallrye.mutiny.subscription.Cancellable;
-import io.vertx.core.http.HttpServerRequest;
-import io.vertx.core.http.HttpServerResponse;
 import io.vertx.mutiny.sqlclient.SqlConnection;
+import jakarta.transaction.Transactional;
 
 abstract class Preamble {
     MutinyLockClient locks;
     MutinyFencingGuard guard;
-    Order order;
+    FencedSessions sessions;
+    String sku;
+    Object order;
 
-    abstract Uni<Integer> sell(String sku);
+    /** Stands for the entity on Hibernate ORM. The page's own class uses Hibernate Reactive. */
+    static class Item {
+        int sold;
 
-    abstract Uni<Receipt> charge(Order order);
+        static native <T> T findById(Object id);
+    }
+
+    abstract Uni<String> charge(Object order);
+
+    abstract void saveReport();
+
+    abstract Uni<Integer> sellOne(String sku);
 
     abstract Uni<Void> reserve(SqlConnection connection, String sku);
 
@@ -24,7 +35,3 @@ abstract class Preamble {
 
     abstract Uni<Void> confirm(SqlConnection connection, String answer);
 }
-
-record Order(String id) {}
-
-record Receipt(String operation) {}
