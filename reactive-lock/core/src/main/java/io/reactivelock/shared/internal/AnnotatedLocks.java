@@ -15,7 +15,8 @@ public final class AnnotatedLocks {
      */
     public static String groupOf(String template, String opening) {
         int placeholder = template.indexOf(opening);
-        String fixed = placeholder < 0 ? template : template.substring(0, placeholder).replaceFirst("[:./_-]+$", "");
+        String fixed =
+                placeholder < 0 ? template : template.substring(0, placeholder).replaceFirst("[:./_-]+$", "");
         String group = fixed.isEmpty() ? template : fixed;
         return group.substring(0, Math.min(group.length(), LockRequest.MAX_GROUP));
     }
