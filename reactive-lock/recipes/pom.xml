@@ -118,6 +118,8 @@
             <artifactId>pitest-maven</artifactId>
             <configuration>
               <mutationThreshold>83</mutationThreshold>
+              <!-- Only the Spring and Quarkus modules use and test this code. -->
+              <excludedClasses>*.BlockingJob,*.CronPeriods,*.JobMethod</excludedClasses>
               <excludedTestClasses>
                 <param>*.PostgresFenceTest</param>
               </excludedTestClasses>

@@ -1,8 +1,7 @@
 package io.reactivelock.spring.internal.aop;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.LockTimeoutException;
-import java.time.Duration;
+import io.reactivelock.shared.internal.AnnotatedLocks;
 import java.util.Iterator;
 import java.util.List;
 import java.util.TreeMap;
@@ -89,14 +88,7 @@ final class InvocationLocks<S> {
     /** Returns a lock's request, with its wait time reduced by the time spent on the previous locks. */
     LockRequest request(int index) {
         LockRequest request = locks.get(index).request();
-        if (index == 0) {
-            return request;
-        }
-        Duration remaining = request.waitTime().minusNanos(now() - startNanos);
-        if (remaining.isNegative() || remaining.isZero()) {
-            throw new LockTimeoutException(request.name(), request.waitTime(), null);
-        }
-        return request.waitTime(remaining);
+        return index == 0 ? request : AnnotatedLocks.afterWaiting(request, now() - startNanos);
     }
 
     private static long now() {

@@ -2,6 +2,7 @@ package io.reactivelock.spring.internal.aop;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.AnnotatedLocks;
 import io.reactivelock.shared.internal.TypedInput;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.Locked;
@@ -123,16 +124,7 @@ record LockAttributeParser(
         if (!profile.isEmpty()) {
             return profiles.request(profile, ANY);
         }
-        return profiles.request(ANY).group(groupOf(annotation.getString("name")));
-    }
-
-    /** Returns the text before the first expression, such as {@code item}. A fixed name is its own group. */
-    private static String groupOf(String template) {
-        int expression = template.indexOf("#{");
-        String fixed =
-                expression < 0 ? template : template.substring(0, expression).replaceFirst("[:./_-]+$", "");
-        String group = fixed.isEmpty() ? template : fixed;
-        return group.substring(0, Math.min(group.length(), LockRequest.MAX_GROUP));
+        return profiles.request(ANY).group(AnnotatedLocks.groupOf(annotation.getString("name"), "#{"));
     }
 
     /** Sets both values in an order that keeps {@code holdAtLeast} within the lease time after each step. */
