@@ -113,8 +113,8 @@ public final class JobTrigger {
     }
 
     /**
-     * The work may not need the database, so it starts anyway after half of the time for retries, or a tenth of its
-     * maximum hold time. Only a rejected token and a shutdown fail the claim.
+     * The work may not need the database, so it starts anyway after half of the time for retries, after a tenth of its
+     * maximum hold time, or when a shutdown begins. Only a rejected token fails the claim.
      */
     private Mono<Void> awaitDatabase(Mono<Void> advance) {
         Duration half = window.remaining().dividedBy(2);
@@ -133,7 +133,7 @@ public final class JobTrigger {
         return window.retry(() -> advance)
                 .timeout(closing, Mono.error(() -> new CancellationException("the application is shutting down")))
                 .timeout(limit, job.clock)
-                .onErrorResume(e -> !(e instanceof RefusedGrantException) && !isClosing.getAsBoolean(), e -> {
+                .onErrorResume(e -> !(e instanceof RefusedGrantException), e -> {
                     LOG.warn(
                             job + " could not advance its fence, and leaves that to its first statement. If it needs no"
                                     + " database, set fenced = FALSE: " + e);

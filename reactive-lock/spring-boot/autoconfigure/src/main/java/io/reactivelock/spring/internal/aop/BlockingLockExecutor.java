@@ -89,12 +89,15 @@ record BlockingLockExecutor(
     }
 
     /**
-     * Advances the fence now instead of at the first statement. Does nothing inside a transaction, where waiting for a
-     * second connection could deadlock the pool.
+     * Advances the fence now instead of at the first statement. Does nothing in a transactional method, where waiting
+     * for a second connection could deadlock the pool.
      */
     Mono<Void> advanceNow(LockRequest request, Lease lease) {
         FencedPools fenced = pools;
-        if (fenced == null || !HAS_JDBC || TransactionSynchronizationManager.isActualTransactionActive()) {
+        if (fenced == null
+                || !HAS_JDBC
+                || TransactionSynchronizationManager.isActualTransactionActive()
+                || TransactionSynchronizationManager.isSynchronizationActive()) {
             return Mono.empty();
         }
         return guard.filter(activeGuard ->

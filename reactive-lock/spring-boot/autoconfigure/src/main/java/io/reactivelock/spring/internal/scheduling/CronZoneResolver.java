@@ -1,5 +1,6 @@
 package io.reactivelock.spring.internal.scheduling;
 
+import java.time.Clock;
 import java.time.ZoneId;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -36,16 +37,19 @@ final class CronZoneResolver {
         }
         TaskScheduler configured = tasks.getScheduler(); // any SchedulingConfigurer can replace Spring's router
         if (configured != null && !(configured instanceof TaskSchedulerRouter)) {
-            return configured.getClock().getZone();
+            return zoneOf(configured);
         }
         ZoneId zone = byQualifier.get(qualifier);
         if (zone == null) { // not computeIfAbsent, because the lookup may create beans
-            zone = bean(qualifier) instanceof TaskScheduler scheduler
-                    ? scheduler.getClock().getZone()
-                    : zoneAtStartup;
+            zone = bean(qualifier) instanceof TaskScheduler scheduler ? zoneOf(scheduler) : zoneAtStartup;
             byQualifier.put(qualifier, zone);
         }
         return zone;
+    }
+
+    private ZoneId zoneOf(TaskScheduler scheduler) {
+        Clock clock = scheduler.getClock();
+        return clock == null ? zoneAtStartup : clock.getZone(); // a mock has no clock
     }
 
     /** Selects the bean as {@link TaskSchedulerRouter} does. Spring wraps a plain executor at startup. */

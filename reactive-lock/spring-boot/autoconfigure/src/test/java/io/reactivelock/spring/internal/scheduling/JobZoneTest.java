@@ -37,10 +37,14 @@ class JobZoneTest {
     }
 
     private static TaskScheduler inZone() {
+        return withClock(Clock.system(ZONE));
+    }
+
+    private static TaskScheduler withClock(Clock clock) {
         return new NoOpTaskScheduler() {
             @Override
             public Clock getClock() {
-                return Clock.system(ZONE);
+                return clock;
             }
         };
     }
@@ -66,14 +70,24 @@ class JobZoneTest {
                 .withBean(SchedulingConfigurer.class, () -> tasks -> tasks.setTaskScheduler(inZone())));
     }
 
+    @Test
+    void usesTheDefaultZoneIfTheSchedulerIsAMockWithoutAClock() {
+        assertPeriodStartsAtMidnight(
+                application.withBean(TaskScheduler.class, () -> withClock(null)), ZoneId.systemDefault());
+    }
+
     private static void assertPeriodStartsAtMidnight(ApplicationContextRunner runner) {
+        assertPeriodStartsAtMidnight(runner, ZONE);
+    }
+
+    private static void assertPeriodStartsAtMidnight(ApplicationContextRunner runner, ZoneId zone) {
         runner.run(context -> {
             context.getBean(Report.class).write();
             LockNotes notes = context.getBean(LockClient.class).notes().orElseThrow();
             long start =
                     notes.read("reactive-lock:period:report").block(PATIENCE).token();
 
-            assertThat(Instant.ofEpochMilli(start).atZone(ZONE).toLocalTime()).hasToString("00:00");
+            assertThat(Instant.ofEpochMilli(start).atZone(zone).toLocalTime()).hasToString("00:00");
         });
     }
 }
