@@ -101,25 +101,6 @@ public final class LeaderElection {
         return this.<T>untilWorkEnds(request, work).onErrorMap(WorkFailure.class, WorkFailure::reason);
     }
 
-    /**
-     * Runs the work as the leader if nobody else leads, without becoming a candidate.
-     *
-     * <p>On subscription, tries the lock once, like {@link LockClient#tryWithLock}, and has the same errors. This
-     * instance steps down when the work ends or the result is cancelled. A lost term is not repeated.
-     *
-     * @param request the election's lock
-     * @param work the work to run as the leader
-     * @param <T> type of the value
-     * @return the work's value, or empty if it has none or another instance leads
-     */
-    public <T> Mono<T> tryLead(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        Objects.requireNonNull(work, "work");
-        return locks.<T>tryWithLock(
-                        request.nonReentrant(),
-                        term -> this.<T>withNote(request, term, work).singleOrEmpty())
-                .onErrorMap(WorkFailure.class, WorkFailure::reason);
-    }
-
     private <T> Flux<T> untilWorkEnds(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");

@@ -72,19 +72,6 @@ interface LeaderElectionContract extends RecipeContract {
     }
 
     @Test
-    default void triesToLeadOnlyWhileNobodyElseLeads() {
-        try (RecipeScene scene = new RecipeScene(this)) {
-            LockRequest request = scene.request("a");
-            Mono<Lease> other = LeaderElection.create(scene.second, "two").tryLead(request, Mono::just);
-
-            Mono<Boolean> bothLead =
-                    LeaderElection.create(scene.first, "one").tryLead(request, term -> other.hasElement());
-            assertThat(scene.await(bothLead)).isFalse();
-            assertThat(scene.await(other.hasElement())).isTrue();
-        }
-    }
-
-    @Test
     @DisplayName("I3: any client can query the leader, and gets no result after the leader has stepped down")
     default void reportsTheCurrentLeader() {
         try (RecipeScene scene = new RecipeScene(this)) {

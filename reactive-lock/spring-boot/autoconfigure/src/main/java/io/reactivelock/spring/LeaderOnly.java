@@ -29,9 +29,8 @@ import java.lang.annotation.Target;
  * timeout passes. If a guard rejects its token, as after cleanup has deleted its fence, the leader steps down and
  * campaigns for a higher one.
  *
- * <p>An instance does not campaign if all methods of the election are {@code @Scheduled}, and none is scheduled there.
- * A direct call on such an instance makes it the leader for the duration of the call, unless another instance is the
- * leader or was called directly first.
+ * <p>Every instance that has the bean campaigns, even if scheduling is off there, which causes a warning. Create the
+ * bean only on instances that run the method, for example with {@code @Profile}.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

@@ -14,7 +14,7 @@ import org.springframework.util.ClassUtils;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** The {@code @LeaderOnly} methods of one election. Decides whether this instance campaigns. Thread-safe. (I12) */
+/** Reports the {@code @LeaderOnly} methods of one election whose schedule is disabled here. Thread-safe. (I12) */
 final class ElectionMethods {
     private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
 
@@ -23,7 +23,6 @@ final class ElectionMethods {
 
     // Guarded by this
     private final Set<String> disabled = new LinkedHashSet<>();
-    private boolean needsCampaign;
     private boolean hasChanged;
 
     ElectionMethods(String election, ConfigurableListableBeanFactory beans) {
@@ -32,39 +31,22 @@ final class ElectionMethods {
     }
 
     void add(Method method) {
-        boolean isDisabled = hasDisabledSchedule(method);
-        String name = ClassUtils.getQualifiedMethodName(method);
-        synchronized (this) {
-            if (isDisabled) {
-                hasChanged |= disabled.add(name);
-            } else {
-                hasChanged |= !needsCampaign;
-                needsCampaign = true;
+        if (hasDisabledSchedule(method)) {
+            synchronized (this) {
+                hasChanged |= disabled.add(ClassUtils.getQualifiedMethodName(method));
             }
         }
     }
 
-    /** Returns false if every method is {@code @Scheduled}, and none of the schedules is enabled here. */
-    synchronized boolean needsCampaign() {
-        return needsCampaign;
-    }
-
-    /** Logs the methods whose schedules are disabled, if anything has changed since the last call. */
-    synchronized void logDisabledSchedules() {
-        if (!hasChanged || disabled.isEmpty()) {
-            return;
-        }
-        hasChanged = false;
-        if (needsCampaign) {
+    /** Warns once for each new method. The instance still campaigns, because a test or other code may call them. */
+    synchronized void warnOfDisabledSchedules() {
+        if (hasChanged) {
+            hasChanged = false;
             LOG.warn(
                     "Election '{}': the methods {} are not scheduled on this instance, so they run nowhere while it"
-                            + " leads for its other methods. If another instance should run them, give them an"
-                            + " election of their own",
-                    election,
-                    disabled);
-        } else {
-            LOG.info(
-                    "Election '{}': this instance does not campaign, because the methods {} are not scheduled here",
+                            + " leads, unless you call them directly. If another instance should run them, create"
+                            + " their beans only there, with @Profile or @ConditionalOnProperty, and give any other"
+                            + " methods their own election",
                     election,
                     disabled);
         }

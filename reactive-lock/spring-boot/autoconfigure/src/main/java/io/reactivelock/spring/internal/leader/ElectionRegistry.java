@@ -123,11 +123,6 @@ public final class ElectionRegistry extends GracefulLifecycle
         return Objects.requireNonNull(beans.resolveEmbeddedValue(name));
     }
 
-    OnDemandLeadership.@Nullable Attempt leadForCall(String election, boolean isNested) {
-        LeaderCandidate candidate = candidates.get(election);
-        return candidate == null || isNested ? null : candidate.leadForCall();
-    }
-
     /** Starts a call in the current term, or returns null if this instance does not lead or is stepping down. */
     LeaderTerm.@Nullable Call enter(String election, boolean isNested) {
         LeaderCandidate candidate = candidates.get(election);
@@ -152,10 +147,8 @@ public final class ElectionRegistry extends GracefulLifecycle
         elections.forEach((name, methods) -> {
             LeaderCandidate candidate = candidates.computeIfAbsent(
                     name, absent -> new LeaderCandidate(profiles.request(name), election, guards, clock));
-            methods.logDisabledSchedules();
-            if (methods.needsCampaign()) {
-                candidate.campaign();
-            }
+            methods.warnOfDisabledSchedules();
+            candidate.campaign();
         });
     }
 

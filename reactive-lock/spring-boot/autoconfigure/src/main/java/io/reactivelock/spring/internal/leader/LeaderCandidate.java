@@ -28,7 +28,6 @@ final class LeaderCandidate {
     private final Scheduler clock;
     private final Disposable.Swap campaign = Disposables.swap();
     private final AtomicBoolean isCampaigning = new AtomicBoolean();
-    private final OnDemandLeadership onDemand;
     private volatile long highestFence;
 
     // Written under this
@@ -44,12 +43,6 @@ final class LeaderCandidate {
         this.fences = fences;
         this.clock = clock;
         this.highestFence = defaults.tokenAbove();
-        this.onDemand = new OnDemandLeadership(
-                defaults.name(),
-                election,
-                () -> request(defaults.name() + OnDemandLeadership.LOCK_SUFFIX),
-                this::tryLead,
-                clock);
     }
 
     /** Returns the latest term, which may have ended. */
@@ -66,25 +59,13 @@ final class LeaderCandidate {
         return campaign.isDisposed();
     }
 
-    /** Tries to become leader for a direct call. Returns null if this instance campaigns or has withdrawn. */
-    OnDemandLeadership.@Nullable Attempt leadForCall() {
-        return isCampaigning.get() || isWithdrawn ? null : onDemand.join();
-    }
-
-    /** Leads until the attempt's calls have finished. Retries once with a higher token if a guard rejects it. */
-    private Mono<Void> tryLead(OnDemandLeadership.Attempt attempt) {
-        Mono<Long> rejection = Mono.defer(() ->
-                election.tryLead(request(defaults.name()), lease -> leadUntilRejected(lease, attempt.runCalls())));
-        return rejection.flatMap(fence -> rejection).then();
-    }
-
     /** Starts campaigning, if not yet started. If a guard rejects the token, steps down and campaigns again. */
     void campaign() {
         if (isCampaigning.getAndSet(true)) {
             return;
         }
-        campaign.update(Flux.defer(() -> election.campaign(request(defaults.name())))
-                .switchMap(lease -> leadUntilRejected(lease, Mono.never()))
+        campaign.update(Flux.defer(() -> election.campaign(request()))
+                .switchMap(this::leadUntilRejected)
                 .next() // cancels the campaign, which releases the lock
                 .then(Mono.delay(PAUSE_AFTER_REJECTION, clock))
                 .repeat()
@@ -92,8 +73,8 @@ final class LeaderCandidate {
     }
 
     /** Omits the defaults that limit how long a lock is held, because a healthy leader holds it indefinitely. */
-    private LockRequest request(String name) {
-        LockRequest request = LockRequest.of(name)
+    private LockRequest request() {
+        LockRequest request = LockRequest.of(defaults.name())
                 .group(defaults.group())
                 .withoutRenewal()
                 .leaseTime(defaults.leaseTime())
@@ -108,7 +89,7 @@ final class LeaderCandidate {
      * Runs one term. If a guard rejects its token, waits up to one lease time for the running calls, and then emits the
      * token that the next term must exceed.
      */
-    private Mono<Long> leadUntilRejected(Lease lease, Mono<Void> work) {
+    private Mono<Long> leadUntilRejected(Lease lease) {
         LeaderTerm next =
                 new LeaderTerm(lease, fences, clock, defaults.maxHold().orElse(null));
         synchronized (this) {
@@ -117,7 +98,7 @@ final class LeaderCandidate {
             }
             term = next;
         }
-        return next.start(work).delayUntil(fence -> {
+        return next.start().delayUntil(fence -> {
             highestFence = Math.max(highestFence, fence);
             LOG.warn("Election '" + lease.name() + "': the guard rejects token "
                     + lease.token().value() + ", so this instance steps down and campaigns for a token above " + fence);
@@ -149,6 +130,5 @@ final class LeaderCandidate {
     /** Leaves the election at once, which stops the running calls. */
     void cancel() {
         campaign.dispose();
-        onDemand.cancel();
     }
 }

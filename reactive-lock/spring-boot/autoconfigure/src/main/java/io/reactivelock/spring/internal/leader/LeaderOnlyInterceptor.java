@@ -23,7 +23,6 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.BeanFactory;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 
 /** Runs a {@link LeaderOnly} method if this instance is the leader, and returns an empty result otherwise. */
 record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
@@ -48,28 +47,22 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
             String election, FenceUsageTracker tracker, BlockingReturnType returnType, ProxyMethodInvocation call)
             throws Throwable {
         boolean isNested = HeldLock.current(election).isPresent();
-        try (OnDemandLeadership.Attempt attempt = registry.leadForCall(election, isNested)) {
-            if (attempt != null) {
-                BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
-                BlockingCalls.awaitUninterruptibly(attempt.decided());
-            }
-            LeaderTerm.Call entered = registry.enter(election, isNested);
-            if (entered == null) {
-                return Optional.empty();
-            }
-            try {
-                BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
-                BlockingCalls.awaitUninterruptibly(entered.fencesAdvanced());
-                return entered.lease().isValid()
-                        ? beans.getBean(LockedMethodInterceptor.BLOCKING_CLIENT, BlockingLockClient.class)
-                                .withLease(entered.lease(), lease -> tracker.track(() -> returnType.proceed(call)))
-                        : Optional.empty();
-            } catch (Throwable e) {
-                entered.onError(e);
-                throw e;
-            } finally {
-                entered.close();
-            }
+        LeaderTerm.Call entered = registry.enter(election, isNested);
+        if (entered == null) {
+            return Optional.empty();
+        }
+        try {
+            BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
+            BlockingCalls.awaitUninterruptibly(entered.fencesAdvanced());
+            return entered.lease().isValid()
+                    ? beans.getBean(LockedMethodInterceptor.BLOCKING_CLIENT, BlockingLockClient.class)
+                            .withLease(entered.lease(), lease -> tracker.track(() -> returnType.proceed(call)))
+                    : Optional.empty();
+        } catch (Throwable e) {
+            entered.onError(e);
+            throw e;
+        } finally {
+            entered.close();
         }
     }
 
@@ -77,19 +70,6 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
     private <T> Flux<T> invokeReactive(String election, Supplier<Publisher<T>> work) {
         return Flux.deferContextual(context -> {
             boolean isNested = Lease.current(context, election).isPresent();
-            Flux<T> call = inCurrentTerm(election, isNested, work);
-            OnDemandLeadership.Attempt attempt = registry.leadForCall(election, isNested);
-            return attempt == null
-                    ? call
-                    : attempt.decided()
-                            .publishOn(Schedulers.boundedElastic()) // a scheduled method may block its thread
-                            .thenMany(call)
-                            .doFinally(end -> attempt.close());
-        });
-    }
-
-    private <T> Flux<T> inCurrentTerm(String election, boolean isNested, Supplier<Publisher<T>> work) {
-        return Flux.defer(() -> {
             LeaderTerm.Call call = registry.enter(election, isNested);
             return call == null
                     ? Flux.empty()

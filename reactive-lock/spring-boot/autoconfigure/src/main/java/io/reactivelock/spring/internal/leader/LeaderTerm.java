@@ -44,13 +44,8 @@ final class LeaderTerm {
                 .then();
     }
 
-    /**
-     * Advances the fences and then monitors them. Emits the value of the first fence that rejects the token, or
-     * completes empty when the lease or the work ends.
-     *
-     * @param work subscribed after the advance, unless the token was rejected
-     */
-    Mono<Long> start(Mono<Void> work) {
+    /** Advances the fences, and emits the first fence that rejects this term's token. Ends with the lease. */
+    Mono<Long> start() {
         Mono<Void> advance = fencesAdvanced
                 .doOnError(
                         e -> fences.rejection(lease, e).isEmpty(),
@@ -66,8 +61,7 @@ final class LeaderTerm {
                 .then(fences.rejectingFence(lease))
                 .repeat()
                 .next();
-        return advance.then(Mono.firstWithSignal(rejection.asMono(), checks, work.then(Mono.<Long>empty())))
-                .takeUntilOther(lease.lost());
+        return advance.then(Mono.firstWithSignal(rejection.asMono(), checks)).takeUntilOther(lease.lost());
     }
 
     private void reportIfRejected(Throwable failure) {

@@ -5,8 +5,7 @@
  * candidate that wins the lock begins a {@code LeaderTerm}, which advances and monitors the {@code LeaderFences}.
  * {@code LeaderOnlyInterceptor} runs each call under that term's lease, or skips it if there is no term.
  *
- * <p>If {@code ElectionMethods} finds that all of an election's schedules are disabled, the instance does not campaign,
- * and {@code OnDemandLeadership} acquires the lock only for direct calls.
+ * <p>{@code ElectionMethods} warns if this instance campaigns for methods that it does not schedule.
  */
 @NullMarked
 package io.reactivelock.spring.internal.leader;

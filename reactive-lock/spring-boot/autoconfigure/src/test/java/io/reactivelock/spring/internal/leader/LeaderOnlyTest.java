@@ -54,8 +54,6 @@ import org.springframework.context.event.EventListener;
 import org.springframework.context.support.DefaultLifecycleProcessor;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
-import reactor.core.Disposable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -143,9 +141,7 @@ class LeaderOnlyTest {
     static class DisabledReport {
         @Scheduled(cron = "${report.cron:-}")
         @LeaderOnly("billing")
-        public Flux<Long> tokenUntilCancelled() {
-            return LockedContexts.token().concatWith(Mono.never());
-        }
+        public void run() {}
     }
 
     @EnableScheduling
@@ -374,86 +370,36 @@ class LeaderOnlyTest {
     }
 
     @Test
-    @DisplayName("I12: does not campaign without scheduling, or with a disabled cron expression")
-    void leavesTheElectionToAnInstanceWithASchedule() {
-        Report web = start(Report.class).getBean(Report.class);
-        start(Scheduling.class, DisabledReport.class);
-        Report worker = start(Scheduling.class, Report.class).getBean(Report.class);
-
-        assertThat(web.token()).isEmpty();
-        assertThat(worker.token()).isPresent();
-    }
-
-    @Test
-    void aSkippedDirectCallExcludesNoOtherInstance() {
-        AnnotationConfigApplicationContext worker = start(Scheduling.class, Report.class);
-        assertThat(start(Report.class).getBean(Report.class).token()).isEmpty();
-
-        worker.close();
-
-        assertThat(start(Report.class).getBean(Report.class).token()).isPresent();
-    }
-
-    @Test
-    void leadsOnlyForTheDurationOfADirectCall() {
-        Report web = start(Report.class).getBean(Report.class);
-        fence.check(Fence.RAISED);
-
-        assertThat(web.token().orElseThrow()).isGreaterThan(Fence.RAISED).isEqualTo(fence.highest);
-        assertThat(web.token()).isPresent();
-        assertThat(start(Scheduling.class, Report.class).getBean(Report.class).token())
-                .isPresent();
-    }
-
-    @Test
-    @DisplayName("I12: keeps direct calls on one instance, as an application with its own scheduler expects")
+    @DisplayName("I12: warns if it campaigns without scheduling, or with a disabled cron expression")
     @ExtendWith(OutputCaptureExtension.class)
-    void keepsDirectCallsOnOneInstance(CapturedOutput output) {
+    void warnsOfADisabledSchedule(CapturedOutput output) {
+        start(Scheduling.class, Report.class);
+        assertThat(output).doesNotContain("are not scheduled");
+
+        start(Report.class);
+        start(Scheduling.class, DisabledReport.class);
+
+        assertThat(output)
+                .contains("Report.token] are not scheduled", "DisabledReport.run] are not scheduled", "@Profile");
+    }
+
+    @Test
+    void directCallsWithoutSchedulingShareOneTermOnOneInstance() {
         AnnotationConfigApplicationContext first = start(Report.class);
         Report second = start(Report.class).getBean(Report.class);
+        Leader leader = first.getBean(LeaderElection.class)
+                .leader(LockRequest.of("billing"))
+                .blockOptional(PATIENCE)
+                .orElseThrow();
 
-        assertThat(first.getBean(Report.class).token()).isPresent();
-        time.advanceTimeBy(Duration.ofMinutes(5));
+        assertThat(first.getBean(Report.class).token()).contains(leader.token());
         assertThat(second.token()).isEmpty();
-        assertThat(output).contains("another instance holds the lock 'billing:direct-calls'");
-
-        first.close();
-        assertThat(second.token()).isPresent();
-    }
-
-    @Test
-    void overlappingDirectCallsShareATermUntilTheLastOneEnds() {
-        AnnotationConfigApplicationContext web = start(Report.class, DisabledReport.class);
-        CompletableFuture<Long> token = new CompletableFuture<>();
-        Disposable running =
-                web.getBean(DisabledReport.class).tokenUntilCancelled().subscribe(token::complete);
-        assertThat(token).succeedsWithin(PATIENCE);
-
-        assertThat(web.getBean(Report.class).token()).contains(token.join());
-        Billing worker = billing(start(Billing.class));
-        assertThat(worker.token().block(PATIENCE)).isNull();
-
-        running.dispose();
-        time.advanceTimeBy(Duration.ofSeconds(2));
-        assertThat(worker.token().block(PATIENCE)).isGreaterThan(token.join());
+        assertThat(first.getBean(Report.class).token()).contains(leader.token());
     }
 
     @Test
     @ExtendWith(OutputCaptureExtension.class)
-    void warnsIfTheStoreRejectsADirectCall(CapturedOutput output) {
-        Report web = start(Report.class).getBean(Report.class);
-        network.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
-
-        assertThat(web.token()).isEmpty();
-        assertThat(output).contains("could not acquire or keep its lock for a direct call");
-
-        network.heal();
-        assertThat(web.token()).isPresent();
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void campaignsAndWarnsOnceALazyBeanAddsAMethodWithoutASchedule(CapturedOutput output) {
+    void doesNotRepeatTheWarningForALazyBean(CapturedOutput output) {
         Billing lazy = billing(start(Report.class, LazyBilling.class));
         Billing other = billing(start(Billing.class));
 
