@@ -80,12 +80,13 @@ class ShopTest {
 
     @Test
     void aStaleHolderCommitsWithoutFencing() { // the control
+        shop.sell(sku);
         scenarios.unfenced(sku, () -> {
             scenarios.overtake(sku);
             write(sku);
         });
 
-        assertThat(sold(sku)).isEqualTo(1);
+        assertThat(sold(sku)).isEqualTo(2);
     }
 
     @Test
@@ -129,6 +130,45 @@ class ShopTest {
         });
 
         assertThat(List.of(sold(sku), sold(other))).containsExactly(4, 2);
+    }
+
+    @Test
+    void commitsAfterAnInnerTransactionHasCheckedTheSameFence() {
+        scenarios.inTransaction(sku, this::sellAndAudit);
+
+        assertThat(List.of(sold(sku), sold(other))).containsExactly(1, 1);
+    }
+
+    @Test
+    void aNestedCallCommitsAfterAnInnerTransaction() {
+        scenarios.withoutTransaction(sku, () -> {
+            scenarios.inTransaction(sku, this::sellAndAudit);
+            scenarios.inTransaction(sku, this::sellAndAudit);
+        });
+
+        assertThat(List.of(sold(sku), sold(other))).containsExactly(2, 2);
+    }
+
+    @Test
+    void rejectsAHolderThatBecomesStaleAfterAnInnerTransaction() {
+        Runnable work = () -> {
+            sellAndAudit();
+            scenarios.overtake(sku);
+        };
+
+        assertThatThrownBy(() -> scenarios.inTransaction(sku, work)).isInstanceOf(StaleTokenException.class);
+        assertThat(List.of(sold(sku), sold(other))).containsExactly(0, 1);
+    }
+
+    @Test
+    void rejectsAHolderThatBecomesStaleAfterItsRead() {
+        Runnable work = () -> {
+            shop.sell(sku);
+            scenarios.overtake(sku);
+        };
+
+        assertThatThrownBy(() -> scenarios.inTransaction(sku, work)).isInstanceOf(StaleTokenException.class);
+        assertThat(sold(sku)).isZero();
     }
 
     @Test
@@ -207,6 +247,12 @@ class ShopTest {
         await().atMost(PATIENCE)
                 .untilAsserted(() -> assertThat(send("GET", "/q/health/ready").join().body())
                         .containsPattern("\"reactiveLock\",\\s*\"status\": \"UP\""));
+    }
+
+    /** The sale takes its snapshot before the inner transaction commits. */
+    private void sellAndAudit() {
+        shop.sell(sku);
+        QuarkusTransaction.requiringNew().run(() -> write(other));
     }
 
     private JobRun awaitSuccess(String name) {

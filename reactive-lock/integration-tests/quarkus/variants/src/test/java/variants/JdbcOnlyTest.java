@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 
 import io.quarkus.test.QuarkusUnitTest;
 import io.quarkus.test.common.QuarkusTestResource;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.blocking.HeldLock;
@@ -61,7 +63,8 @@ class JdbcOnlyTest {
         void migrate(@Observes @Priority(-100) Startup event, DataSource pool, JdbcFencingGuard guard)
                 throws SQLException {
             guard.createSchema();
-            guard.fenceOff("old", 1).then(guard.fenceOff("young", 2)).block();
+            guard.advance("old", new FencingToken(1, new Holder(1, 1))).block();
+            guard.advance("young", new FencingToken(2, new Holder(1, 2))).block();
             try (Connection connection = pool.getConnection();
                     Statement sql = connection.createStatement()) {
                 sql.execute("UPDATE fencing_guard SET advanced_at = now() - interval '2 hours' WHERE resource = 'old'");

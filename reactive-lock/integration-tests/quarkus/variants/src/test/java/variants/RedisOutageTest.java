@@ -1,6 +1,5 @@
 package variants;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.quarkus.test.QuarkusUnitTest;
@@ -11,6 +10,7 @@ import io.reactivelock.testservers.RedisServer;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 import java.util.Map;
+import org.eclipse.microprofile.config.ConfigProvider;
 import org.eclipse.microprofile.health.HealthCheck;
 import org.eclipse.microprofile.health.HealthCheckResponse;
 import org.eclipse.microprofile.health.Readiness;
@@ -20,8 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @QuarkusTestResource(value = RedisOutageTest.Redis.class, restrictToAnnotatedClass = true)
 class RedisOutageTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = Applications.with("smallrye-health", "redis-client")
-            .overrideConfigKey("quarkus.redis.health.enabled", "false");
+    static final QuarkusUnitTest APPLICATION = Applications.with("smallrye-health");
 
     /** Configures only Quarkus's own Redis client. */
     public static class Redis implements QuarkusTestResourceLifecycleManager {
@@ -30,12 +29,9 @@ class RedisOutageTest {
         @Override
         public Map<String, String> start() {
             server = RedisServer.start();
-            return Map.of("quarkus.redis.hosts", server.uri());
-        }
-
-        @Override
-        public void inject(TestInjector injector) {
-            injector.injectIntoFields((Runnable) server::kill, new TestInjector.MatchesType(Runnable.class));
+            return Map.of(
+                    "quarkus.redis.hosts", server.uri(),
+                    "redis.pid", String.valueOf(server.pid().orElseThrow()));
         }
 
         @Override
@@ -54,15 +50,15 @@ class RedisOutageTest {
     @Readiness
     HealthCheck readiness;
 
-    Runnable killRedis;
-
     @Test
     void readinessFollowsTheRedisOfTheApplication() {
         await().atMost(Applications.PATIENCE)
                 .until(() -> readiness.call().getStatus() == HealthCheckResponse.Status.UP);
 
-        killRedis.run();
+        long pid = ConfigProvider.getConfig().getValue("redis.pid", Long.class);
+        ProcessHandle.of(pid).orElseThrow().destroyForcibly();
 
-        assertThat(readiness.call().getStatus()).isEqualTo(HealthCheckResponse.Status.DOWN);
+        await().atMost(Applications.PATIENCE)
+                .until(() -> readiness.call().getStatus() == HealthCheckResponse.Status.DOWN);
     }
 }

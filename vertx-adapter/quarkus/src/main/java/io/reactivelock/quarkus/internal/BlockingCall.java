@@ -1,8 +1,10 @@
 package io.reactivelock.quarkus.internal;
 
+import io.reactivelock.LockClient;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.recipes.internal.BlockingJob;
 import io.reactivelock.recipes.internal.JobMethod;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -18,6 +20,12 @@ record BlockingCall(
         BlockingLockClient client,
         @Nullable JtaFence jta,
         @Nullable JobMethod job) implements LockedCalls.Call {
+    static BlockingCall of(LockedMethod method, LockClient locks, @Nullable JtaFence jta, @Nullable JobMethod job) {
+        BlockingLockClient client = BlockingLockClient.create(locks);
+        client = method.locked().fenced() ? Objects.requireNonNull(jta).fenced(client) : client.unfenced();
+        return new BlockingCall(method, client, jta, job);
+    }
+
     @Override
     public @Nullable Object invoke(Object[] arguments, Callable<?> body) throws Exception {
         CallLocks locks = method.locksFor(arguments);

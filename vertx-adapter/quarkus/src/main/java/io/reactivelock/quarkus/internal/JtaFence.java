@@ -4,7 +4,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.shared.internal.HiddenPart;
 import jakarta.enterprise.context.Initialized;
@@ -12,14 +11,10 @@ import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
 import jakarta.transaction.Status;
-import jakarta.transaction.Synchronization;
 import jakarta.transaction.TransactionScoped;
 import jakarta.transaction.TransactionSynchronizationRegistry;
 import jakarta.transaction.Transactional.TxType;
-import java.sql.Connection;
-import java.sql.SQLException;
 import java.util.List;
-import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +27,7 @@ class JtaFence {
     private final TransactionSynchronizationRegistry transactions;
     private final Instance<JdbcFencingGuard> guards;
     private volatile @Nullable JdbcFencingGuard guard;
+    private volatile boolean hasSnapshotIsolation;
 
     /** The keys of this class's transaction resources. */
     enum Key {
@@ -62,6 +58,7 @@ class JtaFence {
     synchronized JdbcFencingGuard guard() {
         if (guard == null) {
             guard = guards.get();
+            hasSnapshotIsolation = CommitCheck.detectSnapshotIsolation(guard);
         }
         return guard;
     }
@@ -104,8 +101,8 @@ class JtaFence {
         }
         JdbcFencingGuard active = guard;
         List<BoundLease> fenced = active == null ? List.of() : fencedLeases(active.fence());
-        if (active != null) {
-            fenced.forEach(bound -> transactions.registerInterposedSynchronization(new CommitCheck(active, bound)));
+        if (active != null && !fenced.isEmpty()) {
+            transactions.registerInterposedSynchronization(new CommitCheck(active, fenced, hasSnapshotIsolation));
         }
         transactions.putResource(Key.LEASES, new Leases(held, fenced));
     }
@@ -119,34 +116,5 @@ class JtaFence {
         return ThreadLeases.fencedBy(fence).stream()
                 .filter(bound -> !ofAnyGuard.contains(bound) || bound.lease().hasAdvanced(fence))
                 .toList();
-    }
-
-    /** Locks the fence row until the commit. An exception makes JTA roll back. */
-    private record CommitCheck(JdbcFencingGuard guard, BoundLease bound) implements Synchronization {
-        @Override
-        public void beforeCompletion() {
-            RuntimeException loss = bound.loss();
-            if (loss != null) {
-                throw loss;
-            }
-            // Agroal returns the transaction's own connection.
-            try (Connection connection = ((DataSource) guard.fence()).getConnection()) {
-                guard.check(connection, bound.lease().name(), bound.lease().token());
-            } catch (SQLException | FencingException e) {
-                // The blocking client throws a guard's exception unwrapped if it is the cause of an SQLException.
-                throw new IllegalStateException(
-                        "the fence check of lock '" + bound.lease().name() + "' on the default" + " datasource failed",
-                        e instanceof SQLException ? e : new SQLException(e));
-            }
-        }
-
-        @Override
-        public void afterCompletion(int status) {
-            if (status == Status.STATUS_COMMITTED) {
-                bound.committed();
-            } else if (bound.isLost()) {
-                bound.disturbed();
-            }
-        }
     }
 }

@@ -2,11 +2,8 @@ package io.reactivelock.quarkus.internal;
 
 import io.quarkus.arc.ClientProxy;
 import io.reactivelock.LockClient;
-import io.reactivelock.blocking.BlockingLockClient;
-import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.JobMethod;
-import io.reactivelock.shared.internal.SingleTryLockClient;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
 import java.lang.reflect.Method;
@@ -65,15 +62,10 @@ class LockedCalls {
         LockedMethod method = LockedMethod.of(source, settings.defaults);
         warnOfInnerRetry(method);
         LockClient locks = ClientProxy.unwrap(client.get());
-        boolean isFenced = method.locked().fenced();
         JobMethod job = method.locked().oncePerPeriod() ? jobs.register(method, locks) : null;
-        if (LockedMethod.isReactive(source)) {
-            LockClient used = job == null ? locks : new SingleTryLockClient(locks, false);
-            return new UniCall(method, MutinyLockClient.create(used), isFenced ? sessions.get() : null, job);
-        }
-        BlockingLockClient blocking = BlockingLockClient.create(locks);
-        blocking = isFenced ? jta.get().fenced(blocking) : blocking.unfenced();
-        return new BlockingCall(method, blocking, jta.isResolvable() ? jta.get() : null, job);
+        return LockedMethod.isReactive(source)
+                ? UniCall.of(method, locks, method.locked().fenced() ? sessions.get() : null, job)
+                : BlockingCall.of(method, locks, jta.isResolvable() ? jta.get() : null, job);
     }
 
     /** A job is exempt, because a retry outside its lock would find the period used. */

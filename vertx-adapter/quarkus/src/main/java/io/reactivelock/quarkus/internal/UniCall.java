@@ -1,6 +1,7 @@
 package io.reactivelock.quarkus.internal;
 
 import io.quarkus.runtime.LaunchMode;
+import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.mutiny.FencedSessions;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
@@ -10,6 +11,7 @@ import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.mutiny.internal.SessionState;
 import io.reactivelock.recipes.internal.JobMethod;
 import io.reactivelock.recipes.internal.JobTrigger;
+import io.reactivelock.shared.internal.SingleTryLockClient;
 import io.smallrye.mutiny.Uni;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -26,6 +28,11 @@ record UniCall(
         @Nullable Fence fence,
         @Nullable JobMethod job) implements LockedCalls.Call {
     record Fence(MutinyFencingGuard guard, FencedSessions sessions) {}
+
+    static UniCall of(LockedMethod method, LockClient locks, @Nullable Fence fence, @Nullable JobMethod job) {
+        LockClient used = job == null ? locks : new SingleTryLockClient(locks, false);
+        return new UniCall(method, MutinyLockClient.create(used), fence, job);
+    }
 
     @Override
     public Uni<Object> invoke(Object[] arguments, Callable<?> body) {
@@ -73,6 +80,7 @@ record UniCall(
         return fence == null ? client.withLock(request, work) : fence.guard().withLock(client, request, work);
     }
 
+    /** The lambda takes an {@code Object}, so that this class also loads without Hibernate Reactive. */
     private Uni<?> write(MutinyLease lease, Callable<?> body) {
         return fence == null ? proceed(body) : fence.sessions().write(lease, (Object session) -> proceed(body));
     }

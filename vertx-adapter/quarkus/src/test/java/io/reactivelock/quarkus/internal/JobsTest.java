@@ -1,0 +1,107 @@
+package io.reactivelock.quarkus.internal;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quarkus.scheduler.Scheduled;
+import io.reactivelock.LockBackendException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.Waiting;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.recipes.internal.JobMethod;
+import io.reactivelock.testkit.FaultyLockBackend;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testkit.LockFault;
+import io.reactivelock.testkit.LockOperation;
+import io.smallrye.mutiny.Uni;
+import jakarta.enterprise.event.Shutdown;
+import java.time.Duration;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.scheduler.Schedulers;
+
+/** Runs each test with a blocking and with a reactive method. */
+class JobsTest {
+    private final InMemoryLockBackend store = InMemoryLockBackend.create();
+    private final FaultyLockBackend network = FaultyLockBackend.around(store, Schedulers.parallel());
+    private final LockClient locks = LockClient.create(
+            network, LockClientOptions.defaults().backOff(Duration.ofMillis(1), Duration.ofMillis(10)));
+    private final Settings settings =
+            Fixtures.settings("quarkus.shutdown.timeout=2m", "reactive-lock.defaults.wait-time=2m");
+    private final Jobs jobs = new Jobs(settings);
+    private final AtomicInteger runs = new AtomicInteger();
+
+    interface Reports {
+        @Scheduled(every = "P365D")
+        @Locked(value = "job:report", oncePerPeriod = true, fenced = false)
+        void report();
+    }
+
+    @AfterEach
+    void close() {
+        locks.close().block();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void runsOnceAfterAnOutageOfTheStore(boolean isReactive) throws Exception {
+        network.next(LockOperation.TRY_ACQUIRE, LockFault.refuse(LockBackendException.Kind.TRANSIENT));
+
+        trigger(isReactive, runs::incrementAndGet);
+        assertThat(runs).hasValue(1);
+
+        trigger(isReactive, runs::incrementAndGet);
+        assertThat(runs).hasValue(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void skipsATriggerWhileTheLockIsHeld(boolean isReactive) throws Exception {
+        store.steal("job:report");
+
+        trigger(isReactive, runs::incrementAndGet);
+
+        assertThat(runs).hasValue(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void skipsATriggerDuringShutdown(boolean isReactive) throws Exception {
+        jobs.stop(new Shutdown());
+
+        trigger(isReactive, runs::incrementAndGet);
+
+        assertThat(runs).hasValue(0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void shutdownWaitsForARunningJob(boolean isReactive) throws Exception {
+        Thread shutdown = new Thread(() -> jobs.stop(new Shutdown()));
+
+        trigger(isReactive, () -> {
+            shutdown.start();
+            Waiting.waitUntil(() -> shutdown.getState() == Thread.State.WAITING);
+            runs.incrementAndGet();
+        });
+
+        Waiting.waitUntil(() -> !shutdown.isAlive());
+        assertThat(runs).hasValue(1);
+    }
+
+    private void trigger(boolean isReactive, Runnable work) throws Exception {
+        LockedMethod method = LockedMethod.of(Fixtures.method(Reports.class, "report"), settings.defaults);
+        JobMethod job = jobs.register(method, locks);
+        if (isReactive) {
+            UniCall.of(method, locks, null, job)
+                    .invoke(new Object[0], () -> Uni.createFrom().voidItem().invoke(work))
+                    .await()
+                    .atMost(Waiting.PATIENCE);
+        } else {
+            BlockingCall.of(method, locks, null, job).invoke(new Object[0], Executors.callable(work));
+        }
+    }
+}
