@@ -45,7 +45,7 @@ abstract class TlsContract {
     TestCertificates files;
 
     @AutoClose
-    private AutoCloseable server = () -> {};
+    AutoCloseable server = () -> {};
 
     abstract AutoCloseable start() throws Exception;
 
