@@ -45,6 +45,20 @@ public class Orders {
         return shop.sell(sku);
     }
 
+    @POST
+    @Path("unfenced/{sku}")
+    @Locked(value = "item:{sku}", fenced = false)
+    @WithTransaction
+    public Uni<Integer> unfenced(String sku) {
+        return sellUnfenced(sku);
+    }
+
+    @Locked(value = "item:{sku}", fenced = false)
+    @WithTransaction
+    Uni<Integer> sellUnfenced(String sku) {
+        return Item.<Item>findById(sku).map(item -> ++item.sold);
+    }
+
     /** Another holder takes over between two transactions under one lock. */
     @POST
     @Path("stale/{sku}")

@@ -83,6 +83,14 @@ class ShopTest {
     }
 
     @Test
+    void unfencedMethodsNestToo() {
+        add("lime");
+
+        assertThat(burst(i -> "/orders/unfenced/lime")).containsOnly(200);
+        assertThat(sold("lime")).isEqualTo(BURST);
+    }
+
+    @Test
     void staleHolderGets409() {
         add("plum");
 

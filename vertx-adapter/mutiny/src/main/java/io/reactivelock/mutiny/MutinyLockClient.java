@@ -113,8 +113,9 @@ public interface MutinyLockClient {
      *
      * <p>Inside a Hibernate Reactive transaction, the call fails with {@link IllegalStateException}. It would
      * release the lock before the commit, so the next holder would read old data. It does accept a
-     * {@linkplain LockRequest#reentrant() reentrant} request for a lock that an enclosing call holds, and any request
-     * in a transaction that is marked for rollback.
+     * {@linkplain LockRequest#reentrant() reentrant} request inside a {@code FencedSessions.write} that has checked
+     * that lock. It also accepts any request in a transaction that is marked for rollback, as in a test. Changes in
+     * that transaction are discarded even though the call succeeds.
      *
      * <p>The work finds the lease in its Mutiny {@link MutinyLease#current context}. That context is a copy of the
      * subscriber's, so entries that the work adds are not visible outside. It also has the entries of the Reactor

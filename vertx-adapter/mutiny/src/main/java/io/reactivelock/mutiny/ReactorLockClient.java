@@ -5,6 +5,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.mutiny.internal.Bridge;
 import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.mutiny.internal.ExclusiveTransaction;
 import io.reactivelock.mutiny.internal.SessionState;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
@@ -87,8 +88,7 @@ final class ReactorLockClient implements MutinyLockClient {
         return caller.sessionState().handle((state, sink) -> {
             if (state != SessionState.TRANSACTION) {
                 sink.next(false);
-            } else if (request.isReentrant()
-                    && Lease.current(sink.contextView(), request.name()).isPresent()) {
+            } else if (ExclusiveTransaction.allows(sink.contextView(), request)) {
                 sink.next(true);
             } else {
                 sink.error(inTransaction(request));

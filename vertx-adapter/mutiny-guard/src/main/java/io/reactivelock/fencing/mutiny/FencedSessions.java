@@ -68,8 +68,9 @@ public final class FencedSessions {
      * markForRollback()}, the item follows the rollback.
      *
      * <p>Inside another write that has checked this token, the work joins that write's session, and commits or rolls
-     * back with it. Inside any other Hibernate Reactive transaction, the call fails with {@link IllegalStateException},
-     * because that transaction has not checked the token.
+     * back with it. As with a nested {@code withTransaction}, its failure or cancellation alone rolls nothing back: if
+     * the outer work recovers, the partial changes commit too. Inside any other Hibernate Reactive transaction, the
+     * call fails with {@link IllegalStateException}, because that transaction has not checked the token.
      *
      * <p>The session ends with the work. A later call of it, or of Panache from a detached part of the work, fails with
      * a permanent {@link FencingGuardException} and logs a warning.

@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.mutiny.internal.Contexts;
+import io.reactivelock.mutiny.internal.ExclusiveTransaction;
 import io.reactivelock.pgguard.internal.ClientHandle;
 import io.smallrye.mutiny.Uni;
 import io.vertx.sqlclient.SqlConnection;
@@ -54,8 +55,9 @@ final class SessionTransaction implements Mutiny.Transaction {
                 .onCancellation()
                 .invoke(() -> context.later(() -> close(false).subscribe().with(closed -> {})));
         // a cancel on this context ends the guard's work at once, and so ahead of the session
-        return Caller.uni(own ->
-                        own.<T>work(() -> closing).contextWrite(outer -> outer.put(SessionTransaction.class, this)))
+        return Caller.uni(own -> own.<T>work(() -> closing)
+                        .contextWrite(outer -> ExclusiveTransaction.mark(outer, checkedTokens.keySet())
+                                .put(SessionTransaction.class, this)))
                 .runSubscriptionOn(context::later);
     }
 

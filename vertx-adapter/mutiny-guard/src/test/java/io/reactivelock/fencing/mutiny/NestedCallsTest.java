@@ -101,8 +101,34 @@ class NestedCallsTest {
 
     @Test
     void rejectsANestedWriteWhoseLeaseWasNotChecked() {
-        assertThatThrownBy(() -> run(locks.withLock(item, lease -> write(order, () -> write(item, this::sell)))))
-                .hasMessageContaining("opens its own transaction");
+        Uni<Object> sale =
+                locks.withLock(item, lease -> write(order, () -> shop.sessions.write(lease, session -> sell())));
+
+        assertThatThrownBy(() -> run(sale)).hasMessageContaining("opens its own transaction");
+    }
+
+    @Test
+    void rejectsANestedCallInATransactionThatAnotherCouldOverlap() {
+        Uni<Item> nested = locks.withLock(item, lease -> sell());
+
+        assertThatThrownBy(() -> run(locks.withLock(item, lease -> shop.factory.withTransaction(session -> nested))))
+                .hasMessageContaining(RELEASED_EARLY);
+        assertThatThrownBy(() -> run(locks.withLock(item, lease -> write(order, () -> nested))))
+                .hasMessageContaining(RELEASED_EARLY);
+    }
+
+    @Test
+    void recoveredFailureCommitsAsInHibernatesOwnNestedTransaction() {
+        Supplier<Uni<?>> failing = () -> sell().onItem().failWith(() -> new IllegalArgumentException("declined"));
+
+        await(shop.request(() -> shop.factory.withTransaction(outer -> shop.factory
+                .withTransaction(inner -> failing.get().replaceWithVoid())
+                .onFailure()
+                .recoverWithNull())));
+        assertThat(sold()).isEqualTo(1);
+
+        run(write(item, () -> write(item, failing).onFailure().recoverWithNull()));
+        assertThat(sold()).isEqualTo(2);
     }
 
     @Test
