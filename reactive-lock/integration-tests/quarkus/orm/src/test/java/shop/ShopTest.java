@@ -95,7 +95,7 @@ class ShopTest {
                 .withLock(request("item:" + sku), lease -> send("POST", "/scenarios/impatient/" + sku).join());
 
         assertThat(response.statusCode()).isEqualTo(503);
-        assertThat(response.body()).contains("urn:reactive-lock:busy");
+        assertThat(response.body()).startsWith("{\"type\":\"urn:reactive-lock:busy\"");
         assertThat(response.headers().firstValue("Content-Type").orElseThrow()).startsWith("application/problem+json");
         assertThat(response.headers().firstValue("Retry-After")).contains("2");
     }

@@ -18,6 +18,7 @@ class BuildErrorsTest {
                     .hasStackTraceContaining("Mistakes.reactive: a Uni is fenced only with Hibernate Reactive")
                     .hasStackTraceContaining("Base.inherited: {id} names none of the parameters [sku]")
                     .hasStackTraceContaining("Api.declared: the method must belong to a class")
+                    .hasStackTraceContaining("Subclass.sell overrides a locked method")
                     .hasStackTraceContaining("WholeClass: only methods can be locked"));
 
     interface Api {
@@ -42,6 +43,17 @@ class BuildErrorsTest {
 
         @Override
         public void declared() {}
+    }
+
+    static class Generic<T> {
+        @Locked(value = "a", fenced = false)
+        void sell(T item) {}
+    }
+
+    @Singleton
+    static class Subclass extends Generic<String> {
+        @Override
+        void sell(String item) {}
     }
 
     @Singleton

@@ -25,10 +25,21 @@ class ReplacedBeansTest {
     @RegisterExtension
     static final QuarkusUnitTest APPLICATION = Applications.with()
             .overrideConfigKey("reactive-lock.lease-time", "5s")
-            .assertLogRecords(
-                    logs -> assertThat(Applications.text(logs)).contains("reactive-lock.lease-time has no effect"));
+            .assertLogRecords(logs -> assertThat(Applications.text(logs))
+                    .contains("reactive-lock.lease-time has no effect")
+                    .contains("Importer has no effect on an object that a producer creates"));
+
+    static class Importer {
+        @Locked(value = "a", fenced = false)
+        void run() {}
+    }
 
     static class Producers {
+        @Produces
+        Importer importer() {
+            return new Importer();
+        }
+
         @Produces
         @Singleton
         InMemoryLockBackend backend() {

@@ -45,8 +45,10 @@ public @interface Locked {
     /**
      * Controls whether the default datasource checks the fencing token. The build fails if it cannot.
      *
-     * <p>A {@code Uni} runs in a guarded transaction of Hibernate Reactive, which {@code SessionFactory.withTransaction}
-     * joins. With Panache, it needs {@code @WithTransaction}. Statements on the SQL client's pool are not checked.
+     * <p>A {@code Uni} runs in a guarded transaction of Hibernate Reactive, which {@code
+     * SessionFactory.withTransaction} joins. With Panache, it needs {@code @WithTransaction}. Statements on the SQL
+     * client's pool are not checked. The database ends the transaction if it sends nothing for {@code
+     * FencingGuardOptions.idleInTransactionTimeout}.
      *
      * <p>A blocking method needs {@code @Transactional}, with the type {@code NEVER} if it begins its own transactions.
      * Each JTA transaction that its thread begins is checked before the commit. Auto-commit statements are not.
@@ -57,9 +59,10 @@ public @interface Locked {
     boolean fenced() default true;
 
     /**
-     * Runs a {@code @Scheduled} method at most once per period across all instances. A period lasts from one {@code cron}
-     * time to the next, or from one multiple of {@code every} since the epoch to the next. Later calls in a period are
-     * skipped, and so is a call that finds the lock held. If the schedule is {@code off}, the lock is an ordinary one.
+     * Runs a {@code @Scheduled} method at most once per period across all instances. A period lasts from one {@code
+     * cron} time to the next, or from one multiple of {@code every} since the epoch to the next. Later calls in a
+     * period are skipped, and so is a call that finds the lock held. If the schedule is {@code off}, the lock is an
+     * ordinary one.
      *
      * @return whether to limit the method to one run per period
      */

@@ -63,8 +63,8 @@ record CommitCheck(JdbcFencingGuard guard, List<BoundLease> leases, boolean hasS
     }
 
     /**
-     * Snapshot isolation refuses to lock a fence row that has changed since the transaction's first read. That would fail
-     * a valid holder after the check of an inner transaction. Without it, the check compares with the newest row.
+     * Snapshot isolation refuses to lock a fence row that has changed since the transaction's first read. That would
+     * fail a valid holder after the check of an inner transaction. Without it, the check compares with the newest row.
      */
     private void checkWithoutSnapshotIsolation(Connection connection) throws SQLException {
         try (Statement statement = connection.createStatement()) {

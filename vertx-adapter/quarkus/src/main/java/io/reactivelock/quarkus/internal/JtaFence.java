@@ -78,8 +78,8 @@ class JtaFence {
                     || !leases.include(request.name(), method.locked().fenced())) {
                 throw new IllegalStateException(
                         method.name() + " was called in a transaction that lock '" + request.name()
-                                + "' does not protect until its commit; put the same @Locked on the method that begins the"
-                                + " transaction, or use @Transactional(REQUIRES_NEW)");
+                                + "' does not protect until its commit; call it outside that transaction, or"
+                                + " put the same @Locked on the method that begins the transaction");
             }
         }
     }

@@ -63,8 +63,8 @@ class Lifecycle {
         } catch (FencingGuardException e) {
             throw new IllegalStateException(
                     "The fencing guard cannot start: " + e.getMessage()
-                            + ". It needs PostgreSQL, MySQL or MariaDB, with the guard's schema from a migration or from"
-                            + " reactive-lock.initialize-schema=always. Methods with fenced = false need no guard",
+                            + ". It needs PostgreSQL, MySQL or MariaDB, with the guard's schema from a migration or"
+                            + " from reactive-lock.initialize-schema=always. Methods with fenced = false need no guard",
                     e);
         }
     }

@@ -58,15 +58,16 @@ class LockBeans {
         if (host.isEmpty()) {
             throw new IllegalStateException(
                     "The locks have no store. Set reactive-lock.redis.url or quarkus.redis.hosts,"
-                            + " set reactive-lock.store=jdbc to keep them in the default datasource, or produce a LockBackend");
+                            + " set reactive-lock.store=jdbc to keep them in the default datasource, or"
+                            + " produce a LockBackend");
         }
         if (!host.matches("rediss?://[^,]+")
                 || !Stream.of("client-type", "tls.enabled", "tls-configuration-name")
                         .map(redis)
                         .allMatch(value -> value.matches("(?i)|standalone|false"))) {
-            throw new IllegalStateException(
-                    "The locks can use quarkus.redis only for one standalone server without TLS"
-                            + " settings. For Sentinel or TLS, set reactive-lock.redis.url. For Cluster, produce a LockBackend");
+            throw new IllegalStateException("The locks can use quarkus.redis only for one standalone server without TLS"
+                    + " settings. For Sentinel or TLS, set reactive-lock.redis.url. For Cluster,"
+                    + " produce a LockBackend");
         }
         RedisURI uri = RedisURI.create(host);
         if (!host.contains("@") && !redis.apply("password").isEmpty()) {

@@ -76,8 +76,8 @@ class LockedCalls {
                 && (priority.isEmpty() || Integer.parseInt(priority) >= LockedInterceptor.PRIORITY)) {
             Loggers.getLogger(Locked.class)
                     .warn(
-                            "@Retry on {} runs inside the lock, so it retries neither a busy lock nor a rejected commit."
-                                    + " Move it to the caller, or set {}=180",
+                            "@Retry on {} runs inside the lock, so it retries neither a busy lock nor a rejected"
+                                    + " commit. Move it to the caller, or set {}=180",
                             method.name(),
                             RETRY_PRIORITY);
         }

@@ -43,22 +43,37 @@ public final class LockedExtension implements BuildCompatibleExtension {
 
     /** Looks only at beans, because a search of all classes makes ArC warn of the libraries' optional dependencies. */
     @Registration(types = Object.class)
-    public void inspect(BeanInfo bean) {
+    public void inspect(BeanInfo bean, Messages messages) throws ClassNotFoundException {
         if (bean.isSynthetic()
                 || bean.declaringClass().name().startsWith(getClass().getPackageName())) {
             return;
         }
         if (bean.isClassBean()) {
-            ClassInfo type = bean.declaringClass();
-            if (type.hasAnnotation(Locked.class)) {
-                lockedClasses.add(type.name());
-            }
-            type.methods().stream()
-                    .filter(method -> method.hasAnnotation(Locked.class))
-                    .forEach(method -> lockedClasses.add(method.declaringClass().name()));
+            inspectClass(bean, messages);
+        } else {
+            bean.types().stream()
+                    .filter(Type::isClass)
+                    .flatMap(type -> classesWithLocks(type.asClass().declaration()))
+                    .distinct()
+                    .forEach(name -> messages.warn("@Locked in " + name + " has no effect on an object that a producer"
+                            + " creates with new; make the class itself a bean"));
         }
         bean.types().forEach(type -> addName(type, provided));
         bean.injectionPoints().forEach(point -> addName(point.type(), injected));
+    }
+
+    private void inspectClass(BeanInfo bean, Messages messages) throws ClassNotFoundException {
+        ClassInfo type = bean.declaringClass();
+        if (type.hasAnnotation(Locked.class)) {
+            lockedClasses.add(type.name());
+        }
+        List<String> declaring = classesWithLocks(type).toList();
+        if (!declaring.isEmpty()) {
+            lockedClasses.addAll(declaring);
+            // An alternative is usually a test's mock, which needs no lock.
+            MethodValidator.unlockedOverrides(load(type.name()))
+                    .forEach(bean.isAlternative() ? messages::warn : messages::error);
+        }
     }
 
     @Synthesis
@@ -66,7 +81,7 @@ public final class LockedExtension implements BuildCompatibleExtension {
         MethodValidator validator = new MethodValidator(features);
         List<Class<?>> classes = new ArrayList<>();
         for (String name : lockedClasses) {
-            Class<?> type = Class.forName(name, false, Thread.currentThread().getContextClassLoader());
+            Class<?> type = load(name);
             validator.errors(type).forEach(messages::error);
             classes.add(type);
         }
@@ -84,6 +99,17 @@ public final class LockedExtension implements BuildCompatibleExtension {
                 .withParam("classes", classes.toArray(Class<?>[]::new))
                 .withParam("injected", injected.toArray(String[]::new))
                 .createWith(LockUsage.Creator.class);
+    }
+
+    /** Returns the names of the type and of its supertypes that declare locked methods. */
+    private static Stream<String> classesWithLocks(ClassInfo type) {
+        return type.methods().stream()
+                .filter(method -> method.hasAnnotation(Locked.class))
+                .map(method -> method.declaringClass().name());
+    }
+
+    private static Class<?> load(String name) throws ClassNotFoundException {
+        return Class.forName(name, false, Thread.currentThread().getContextClassLoader());
     }
 
     private static void addName(Type type, Set<String> names) {

@@ -22,7 +22,7 @@ import org.reactivestreams.Publisher;
 
 /** Finds the mistakes that fail the build. One instance sees all classes of an application. */
 final class MethodValidator {
-    private static final String WITH_TRANSACTION = "io.quarkus.hibernate.reactive.panache.common.WithTransaction";
+    static final String WITH_TRANSACTION = "io.quarkus.hibernate.reactive.panache.common.WithTransaction";
     private static final String OPT_OUT = ", or set fenced = false";
     private static final List<Class<?>> ASYNCHRONOUS = List.of(
             Uni.class, CompletionStage.class, Future.class, Flow.Publisher.class, Publisher.class, BaseStream.class);
@@ -46,6 +46,25 @@ final class MethodValidator {
                 validate(LockedMethod.of(method, LockRequest.of("defaults")));
             } catch (IllegalArgumentException e) {
                 errors.add("@Locked on " + LockedMethod.nameOf(method) + ": " + e.getMessage());
+            }
+        }
+        return errors;
+    }
+
+    /** CDI does not apply a method's annotations to its override. */
+    static List<String> unlockedOverrides(Class<?> bean) {
+        List<String> errors = new ArrayList<>();
+        Map<List<?>, Method> bySignature = new HashMap<>();
+        for (Class<?> type = bean; type != null; type = type.getSuperclass()) {
+            for (Method method : type.getDeclaredMethods()) {
+                Method override =
+                        bySignature.putIfAbsent(List.of(method.getName(), List.of(method.getParameterTypes())), method);
+                if (override != null
+                        && method.isAnnotationPresent(Locked.class)
+                        && !override.isAnnotationPresent(Locked.class)) {
+                    errors.add(LockedMethod.nameOf(override) + " overrides a locked method, and would run without"
+                            + " the lock; repeat @Locked on it");
+                }
             }
         }
         return errors;
@@ -87,8 +106,8 @@ final class MethodValidator {
                             || method.annotation(WITH_TRANSACTION)
                                     .filter(MethodValidator::hasDefaults)
                                     .isPresent(),
-                    "only a transaction of the default persistence unit is fenced; add @WithTransaction without attributes"
-                            + OPT_OUT);
+                    "only a transaction of the default persistence unit is fenced; add @WithTransaction"
+                            + " without attributes" + OPT_OUT);
         }
     }
 

@@ -18,7 +18,9 @@ import org.jspecify.annotations.Nullable;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** Answers with the same RFC 9457 problem details as in Spring. An application's mapper for the same type precedes it. */
+/**
+ * Answers with the same RFC 9457 problem details as in Spring. An application's mapper for the same type precedes it.
+ */
 public abstract class ProblemMapper {
     private static final Logger LOG = Loggers.getLogger(ProblemMapper.class);
 

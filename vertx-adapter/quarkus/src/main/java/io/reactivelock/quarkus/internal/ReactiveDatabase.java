@@ -48,7 +48,9 @@ class ReactiveDatabase implements GuardedDatabase {
         return true;
     }
 
-    /** Subscribes on another thread, because the reply would otherwise return to a Vert.x context of the blocked one. */
+    /**
+     * Subscribes on another thread, because the reply would otherwise return to a Vert.x context of the blocked one.
+     */
     private static void await(Uni<Void> call) {
         BlockingCalls.awaitUninterruptibly(Bridge.mono(call).subscribeOn(Schedulers.boundedElastic()));
     }

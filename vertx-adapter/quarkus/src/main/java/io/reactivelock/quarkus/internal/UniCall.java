@@ -7,14 +7,18 @@ import io.reactivelock.fencing.mutiny.FencedSessions;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.mutiny.internal.Bridge;
 import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.mutiny.internal.ExclusiveTransaction;
 import io.reactivelock.mutiny.internal.SessionState;
 import io.reactivelock.recipes.internal.JobMethod;
 import io.reactivelock.recipes.internal.JobTrigger;
 import io.reactivelock.shared.internal.SingleTryLockClient;
 import io.smallrye.mutiny.Uni;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +57,17 @@ record UniCall(
 
     private Uni<Object> run(Object[] arguments, Callable<?> body) {
         CallLocks locks = method.locksFor(arguments);
-        return job == null ? lockAll(locks, 0, body) : trigger(job, locks.request(0), body);
+        boolean hasOwnTransaction = fence == null
+                && method.annotation(MethodValidator.WITH_TRANSACTION).isPresent();
+        Callable<?> work = hasOwnTransaction ? () -> allowNestedCalls(locks, body) : body;
+        return job == null ? lockAll(locks, 0, work) : trigger(job, locks.request(0), work);
+    }
+
+    /** The transaction spans the whole method, so no other one can overlap it under these locks. */
+    private static Uni<?> allowNestedCalls(CallLocks locks, Callable<?> body) {
+        Set<String> names = locks.requests().stream().map(LockRequest::name).collect(Collectors.toSet());
+        return Bridge.uni(
+                Bridge.mono(proceed(body)).contextWrite(context -> ExclusiveTransaction.mark(context, names)));
     }
 
     /** A write under the innermost lease also checks the outer ones. */

@@ -2,8 +2,8 @@
  * The implementation of {@code @Locked}, which may change in any release.
  *
  * <p>During the build, {@code LockedExtension} adds the beans of each {@code Feature} and runs {@code MethodValidator}.
- * At startup, {@code Lifecycle} prepares what the application uses. {@code LockedInterceptor} then passes each call to a
- * {@code UniCall}, or to a {@code BlockingCall}, whose transactions {@code JtaFence} checks.
+ * At startup, {@code Lifecycle} prepares what the application uses. {@code LockedInterceptor} then passes each call to
+ * a {@code UniCall}, or to a {@code BlockingCall}, whose transactions {@code JtaFence} checks.
  */
 @NullMarked
 package io.reactivelock.quarkus.internal;

@@ -161,6 +161,23 @@ class MethodValidatorTest {
                 .contains("only with Hibernate Reactive");
     }
 
+    static class Overriding extends Blocking {
+        @Override
+        @Locked("a")
+        void sell() {}
+
+        @Override
+        void sellInBatches() {}
+    }
+
+    @Test
+    void rejectsOnlyAnOverrideWithoutTheAnnotation() {
+        assertThat(MethodValidator.unlockedOverrides(Overriding.class))
+                .singleElement()
+                .asString()
+                .contains("Overriding.sellInBatches");
+    }
+
     @Test
     void rejectsTwoJobsWithOneName() {
         assertThat(errors(TwoJobs.class)).singleElement().asString().contains("first", "second", "same name");
