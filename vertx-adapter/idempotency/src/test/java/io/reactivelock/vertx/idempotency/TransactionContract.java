@@ -28,6 +28,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -94,24 +95,27 @@ abstract class TransactionContract extends ServedShop {
     @Test
     @DisplayName("R8: the time limit rolls back, and the late work can write nothing")
     void limitsTheTime() {
-        Promise<SqlConnection> kept = Promise.promise();
+        AtomicReference<SqlConnection> kept = new AtomicReference<>();
         IdempotentWork endless = (context, transaction) -> {
-            kept.complete(transaction);
+            kept.set(transaction);
             return pay(context, transaction)
                     .compose(paid -> Promise.<IdempotentResponse>promise().future());
         };
 
         // The limit also covers the steps before the work, so a slower machine needs a longer limit to reach the work.
+        // If the JVM stalls, the database can also terminate the idle session before the timer fires.
         Duration limit = Duration.ofMillis(100);
         Reply reply;
         do {
+            kept.set(null);
             limit = limit.multipliedBy(2);
             reply = await(serve(pool, options.timeLimit(limit), endless).post("k"));
-        } while (!kept.future().isComplete() && limit.compareTo(PATIENCE) < 0);
+        } while ((kept.get() == null || reply.body().toString().contains("not available"))
+                && limit.compareTo(PATIENCE) < 0);
 
         reply.assertProblem(503, "within " + Texts.duration(limit));
 
-        assertThat(await(Shop.pay(await(kept.future()), sale).map("written").otherwise("rejected")))
+        assertThat(await(Shop.pay(kept.get(), sale).map("written").otherwise("rejected")))
                 .isEqualTo("rejected");
         Customer customer = serve(this::pay);
         assertThat(await(customer.retrying(() -> customer.post("k"))).isReplayed())
