@@ -99,10 +99,10 @@ class BlockingLockClientTest {
         BlockingLockClient guarded = guardedBy(
                 token -> Mono.error(new FencingGuardException(FencingGuardException.Kind.UNKNOWN, "no reply", null)));
 
-        assertThatThrownBy(() -> guarded.acquire(ORDER))
-                .isInstanceOfSatisfying(
-                        FencingGuardException.class,
-                        e -> assertThat(e.isTransient()).isTrue());
+        assertThatThrownBy(() -> guarded.tryAcquire(ORDER)).isInstanceOfSatisfying(FencingGuardException.class, e -> {
+            assertThat(e.isTransient()).isTrue();
+            assertThat(e.isOutcomeUnknown()).isFalse();
+        });
     }
 
     private BlockingLockClient guardedBy(Function<FencingToken, Mono<Void>> advance) {
