@@ -45,7 +45,8 @@ abstract class TlsContract {
     TestCertificates files;
 
     @AutoClose
-    AutoCloseable server = () -> {};
+    @SuppressWarnings("UnusedVariable") // JUnit closes it
+    private AutoCloseable server = () -> {};
 
     abstract AutoCloseable start() throws Exception;
 
