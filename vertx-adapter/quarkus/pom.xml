@@ -20,7 +20,6 @@
     <mutiny.version>${quarkus-lts.mutiny.version}</mutiny.version>
     <cron-utils.version>9.2.1</cron-utils.version>
     <jakarta-transaction.version>2.0.1</jakarta-transaction.version>
-    <microprofile-health.version>4.0.1</microprofile-health.version>
     <smallrye-config.version>3.16.0</smallrye-config.version>
   </properties>
 
