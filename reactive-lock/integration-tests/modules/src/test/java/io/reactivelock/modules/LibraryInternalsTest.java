@@ -171,14 +171,19 @@ class LibraryInternalsTest {
     }
 
     /**
-     * The tests above would not see any other reach. The tests' own servers are no part of an application, and the starter
-     * reads the constructors of an application's own beans.
+     * The tests above would not see any other reach. The tests' own servers are no part of an application, and the
+     * Spring and Quarkus modules inspect the application's own beans and annotations.
      */
     @Test
     void onlyForeignMemberLooksUpPrivateMembers() {
+        List<String> beanInspectors = List.of(
+                "io.reactivelock.spring.internal.pools.BeanDefinitionInspector",
+                "io.reactivelock.quarkus.internal.LockedMethod",
+                "io.reactivelock.quarkus.internal.MethodValidator");
+
         assertThat(allClasses()
                         .filter(type -> !type.getPackageName().equals("io.reactivelock.testservers"))
-                        .filter(type -> !type.getName().equals("io.reactivelock.spring.internal.pools.Definitions"))
+                        .filter(type -> !beanInspectors.contains(type.getName()))
                         .filter(type -> type.getMethodCallsFromSelf().stream()
                                 .anyMatch(call -> call.getTargetOwner().isEquivalentTo(Class.class)
                                         && call.getName().matches("getDeclared(Field|Method|Constructor)s?")))
