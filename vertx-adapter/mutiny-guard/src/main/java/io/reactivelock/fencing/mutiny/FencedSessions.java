@@ -6,6 +6,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.internal.Caller;
+import io.reactivelock.mutiny.internal.ExclusiveTransaction;
 import io.smallrye.mutiny.Uni;
 import java.util.Map;
 import java.util.Objects;
@@ -67,10 +68,10 @@ public final class FencedSessions {
      * does a cancel before the commit, which is how a lost lease ends the transaction and its row locks. After {@code
      * markForRollback()}, the item follows the rollback.
      *
-     * <p>Inside another write that has checked this token, the work joins that write's session, and commits or rolls
+     * <p>Inside another write with this resource and token, the work joins that write's session, and commits or rolls
      * back with it. As with a nested {@code withTransaction}, its failure or cancellation alone rolls nothing back: if
      * the outer work recovers, the partial changes commit too. Inside any other Hibernate Reactive transaction, the
-     * call fails with {@link IllegalStateException}, because that transaction has not checked the token.
+     * call fails with {@link IllegalStateException}, because that transaction does not protect the resource.
      *
      * <p>The session ends with the work. A later call of it, or of Panache from a detached part of the work, fails with
      * a permanent {@link FencingGuardException} and logs a warning.
@@ -121,13 +122,15 @@ public final class FencedSessions {
                 .flatMap(state -> Mono.deferContextual(context -> {
                     if (!state.hasTransaction()) {
                         Map<String, FencingToken> checked = guard.checkedTokens(resource, token, context);
-                        return caller.<T>work(() -> new SessionTransaction(unit, ownContext(), checked).around(write));
+                        return caller.<T>work(
+                                () -> new SessionTransaction(unit, ownContext(), resource, checked).around(write));
                     }
                     Mutiny.Session current = unit.current();
                     return operation == null
                                     && current != null
                                     && current.currentTransaction() instanceof SessionTransaction outer
                                     && outer.hasChecked(resource, token)
+                                    && ExclusiveTransaction.covers(context, resource)
                             ? caller.<T>work(() -> current.withTransaction(
                                     joined -> Uni.createFrom().<T>deferred(() -> body.apply(current))))
                             : Mono.<T>error(inTransaction(resource));

@@ -10,6 +10,7 @@ import io.smallrye.mutiny.Uni;
 import io.vertx.sqlclient.SqlConnection;
 import jakarta.persistence.RollbackException;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
 import org.hibernate.reactive.session.ReactiveSession;
@@ -26,15 +27,17 @@ final class SessionTransaction implements Mutiny.Transaction {
 
     private final PersistenceUnit unit;
     private final Caller context;
+    private final String resource;
     private final Map<String, FencingToken> checkedTokens;
     private @Nullable ReactiveSession session;
     private volatile boolean hasWorkEnded;
     private volatile boolean isMarkedForRollback;
     private @Nullable Object rolledBackItem;
 
-    SessionTransaction(PersistenceUnit unit, Caller context, Map<String, FencingToken> checkedTokens) {
+    SessionTransaction(PersistenceUnit unit, Caller context, String resource, Map<String, FencingToken> checkedTokens) {
         this.unit = unit;
         this.context = context;
+        this.resource = resource;
         this.checkedTokens = checkedTokens;
     }
 
@@ -44,7 +47,10 @@ final class SessionTransaction implements Mutiny.Transaction {
                 .context(work -> Uni.createFrom().item(Contexts.toReactor(work).get(SessionTransaction.class)));
     }
 
-    /** Subscribes to the guard's write on this transaction's context, and closes the session after it. */
+    /**
+     * Subscribes to the guard's write on this transaction's context, and closes the session after it. The write is
+     * exclusive only for its own resource, because it checks the other leases in shared mode.
+     */
     @SuppressWarnings("unchecked") // the item of this write's own work
     <T> Uni<T> around(Uni<T> write) {
         Uni<T> closing = write.call(() -> close(true))
@@ -56,7 +62,7 @@ final class SessionTransaction implements Mutiny.Transaction {
                 .invoke(() -> context.later(() -> close(false).subscribe().with(closed -> {})));
         // a cancel on this context ends the guard's work at once, and so ahead of the session
         return Caller.uni(own -> own.<T>work(() -> closing)
-                        .contextWrite(outer -> ExclusiveTransaction.mark(outer, checkedTokens.keySet())
+                        .contextWrite(outer -> ExclusiveTransaction.mark(outer, Set.of(resource))
                                 .put(SessionTransaction.class, this)))
                 .runSubscriptionOn(context::later);
     }
@@ -108,8 +114,8 @@ final class SessionTransaction implements Mutiny.Transaction {
                 .recoverWithNull();
     }
 
-    boolean hasChecked(String resource, FencingToken token) {
-        return token.equals(checkedTokens.get(resource));
+    boolean hasChecked(String name, FencingToken token) {
+        return token.equals(checkedTokens.get(name));
     }
 
     /** Tells whether the final flush has begun, which would miss a later change. */

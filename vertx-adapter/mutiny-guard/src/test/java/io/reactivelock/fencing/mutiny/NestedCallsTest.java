@@ -82,11 +82,16 @@ class NestedCallsTest {
         assertThat(sold()).isZero();
     }
 
+    /** Writes under different inner locks share the outer fence, so two of them could overlap and lose an update. */
     @Test
-    void nestedWriteJoinsUnderAnyLeaseThatTheOuterOneHasChecked() {
-        run(shop.guard.withLock(locks, item, lease -> write(order, () -> write(item, this::sell))));
+    void rejectsNestingForALockOtherThanTheWritesOwn() {
+        Uni<Object> reentrant = shop.guard.withLock(locks, item, lease -> write(order, () -> write(item, this::sell)));
+        Uni<Object> joining = shop.guard.withLock(
+                locks, item, lease -> write(order, () -> shop.sessions.write(lease, session -> sell())));
 
-        assertThat(sold()).isEqualTo(1);
+        assertThatThrownBy(() -> run(reentrant)).hasMessageContaining(RELEASED_EARLY);
+        assertThatThrownBy(() -> run(joining)).hasMessageContaining("opens its own transaction");
+        assertThat(sold()).isZero();
     }
 
     @Test

@@ -23,9 +23,13 @@ public final class ExclusiveTransaction {
         return marked;
     }
 
+    public static boolean covers(ContextView context, String lock) {
+        return context.hasKey(new Key(lock));
+    }
+
     public static boolean allows(ContextView context, LockRequest request) {
         return request.isReentrant()
-                && context.hasKey(new Key(request.name()))
+                && covers(context, request.name())
                 && Lease.current(context, request.name()).isPresent();
     }
 }

@@ -57,8 +57,8 @@ record UniCall(
 
     private Uni<Object> run(Object[] arguments, Callable<?> body) {
         CallLocks locks = method.locksFor(arguments);
-        boolean hasOwnTransaction = fence == null
-                && method.annotation(MethodValidator.WITH_TRANSACTION).isPresent();
+        boolean hasOwnTransaction = fence != null
+                || method.annotation(MethodValidator.WITH_TRANSACTION).isPresent();
         Callable<?> work = hasOwnTransaction ? () -> allowNestedCalls(locks, body) : body;
         return job == null ? lockAll(locks, 0, work) : trigger(job, locks.request(0), work);
     }
