@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.quarkus.narayana.jta.QuarkusTransaction;
 import io.quarkus.test.QuarkusUnitTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.reactivelock.FencingToken;
@@ -15,8 +16,10 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.quarkus.Locked;
 import jakarta.annotation.Priority;
+import jakarta.enterprise.event.Event;
 import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Startup;
+import jakarta.enterprise.event.TransactionPhase;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 import jakarta.transaction.Transactional;
@@ -25,7 +28,10 @@ import java.io.IOException;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -59,6 +65,15 @@ class JdbcOnlyTest {
             return work.call();
         }
 
+        @Locked(value = "ledger:mail", fenced = false)
+        String mail() {
+            return "sent";
+        }
+
+        void afterCommit(@Observes(during = TransactionPhase.AFTER_SUCCESS) Runnable task) {
+            task.run();
+        }
+
         /** Stands for a migration and an earlier run, so it precedes the library's startup. */
         void migrate(@Observes @Priority(-100) Startup event, DataSource pool, JdbcFencingGuard guard)
                 throws SQLException {
@@ -81,6 +96,32 @@ class JdbcOnlyTest {
 
     @Inject
     JdbcFencingGuard guard;
+
+    @Inject
+    Event<Runnable> events;
+
+    @Test
+    void runsAnUnfencedMethodAfterACommit() {
+        assertThat(afterCommit(ledger::mail)).succeedsWithin(Duration.ZERO).isEqualTo("sent");
+    }
+
+    @Test
+    void rejectsAFencedMethodThatWouldJoinAnEndedTransaction() throws SQLException {
+        assertThat(afterCommit(() -> ledger.transaction(5, () -> insert(5))))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("REQUIRES_NEW");
+        assertThat(count(5)).isEqualTo("0");
+    }
+
+    @Test
+    void exemptsATransactionThatCannotBeChecked() throws Exception {
+        Callable<String> readOnly = () -> QuarkusTransaction.requiringNew()
+                .call(() -> Applications.query(pool, "SELECT set_config('transaction_read_only', 'on', true)"));
+
+        assertThatThrownBy(() -> ledger.transaction(6, readOnly)).hasStackTraceContaining("read-only");
+        assertThat(ledger.transaction(6, () -> HeldLock.unfenced(readOnly::call))).isEqualTo("on");
+    }
 
     @Test
     void commitsOnlyForTheCurrentHolder() throws Exception {
@@ -131,6 +172,12 @@ class JdbcOnlyTest {
         await().atMost(Applications.PATIENCE).until(() -> guard.highestToken("old").blockOptional().isEmpty());
 
         assertThat(guard.highestToken("young").blockOptional()).isPresent();
+    }
+
+    private Future<Object> afterCommit(Callable<Object> work) {
+        FutureTask<Object> task = new FutureTask<>(work);
+        QuarkusTransaction.requiringNew().run(() -> events.fire(task::run));
+        return task;
     }
 
     private String insert(int id) throws SQLException {

@@ -65,11 +65,22 @@ class JtaFence {
 
     /** Rejects a call that would join a transaction that did not begin under the same locks. */
     void requireNoEarlierTransaction(LockedMethod method, CallLocks locks) {
-        if (transactions.getTransactionStatus() == Status.STATUS_NO_TRANSACTION
+        int status = transactions.getTransactionStatus();
+        if (status == Status.STATUS_NO_TRANSACTION
                 || method.transactionType()
                         .filter(type -> type == TxType.REQUIRES_NEW || type == TxType.NOT_SUPPORTED)
-                        .isPresent()
-                || transactions.getResource(Key.TEST) != null) {
+                        .isPresent()) {
+            return;
+        }
+        // An AFTER_SUCCESS observer runs in an ended transaction, where statements would auto-commit without a check.
+        if (status != Status.STATUS_ACTIVE && status != Status.STATUS_MARKED_ROLLBACK) {
+            if (method.locked().fenced()) {
+                throw new IllegalStateException(method.name() + " was called in a transaction that has ended, so its"
+                        + " writes cannot be fenced; give the method @Transactional(REQUIRES_NEW)");
+            }
+            return;
+        }
+        if (transactions.getResource(Key.TEST) != null) {
             return;
         }
         Leases leases = (Leases) transactions.getResource(Key.LEASES);
