@@ -198,6 +198,26 @@ class SharedPoolTest extends VirtualTimeFixture {
 
     @ParameterizedTest
     @MethodSource("drivers")
+    @DisplayName("G7: a caller without a lock can take a begun transaction from a Flux, which cancels its request")
+    void keepsATransactionThatIsTakenFromAFlux(Pair pair) throws SQLException {
+        open(pair);
+        Flux<Connection> begun = unlocked.flux()
+                .hide()
+                .flatMap(tx -> Mono.from(tx.beginTransaction()).thenReturn(tx));
+
+        await(
+                "a transaction",
+                Mono.usingWhen(
+                        begun,
+                        tx -> execute(tx, Bank.insert(1)),
+                        tx -> Mono.from(tx.commitTransaction()).then(Mono.from(tx.close()))));
+        await("the next borrower", insert(unlocked));
+
+        assertThat(bookings()).containsExactly("1", "1");
+    }
+
+    @ParameterizedTest
+    @MethodSource("drivers")
     @DisplayName("E5: a locked call fails if its write has joined a foreign transaction")
     void failsALockedCallWhoseWriteWasRolledBack(Pair pair) throws SQLException {
         open(pair);

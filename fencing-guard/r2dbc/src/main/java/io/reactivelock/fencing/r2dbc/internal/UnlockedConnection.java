@@ -55,6 +55,9 @@ final class UnlockedConnection implements InvocationHandler {
     /** Whether a savepoint or manual-commit mode has begun a transaction, which the pool's close would not roll back. */
     private volatile boolean isImplicit;
 
+    /** The thread that is signalling the success of a begin. */
+    private volatile @Nullable Thread completingThread;
+
     // Guarded by this
     private boolean isTakenBack;
 
@@ -73,7 +76,11 @@ final class UnlockedConnection implements InvocationHandler {
         try {
             return switch (method.getName()) {
                 case "equals" -> proxy == arguments[0];
-                case "beginTransaction" -> begin(request(method, arguments));
+                case "beginTransaction" -> {
+                    Mono<Void> request = request(method, arguments);
+                    // Spring always passes a definition, and never keeps a transaction that it has cancelled.
+                    yield begin(method.getParameterCount() == 0 ? trackCompletion(request) : request);
+                }
                 case "commitTransaction" -> commit(request(method, arguments));
                 case "rollbackTransaction" -> Mono.defer(this::rollBack);
                 case "close" -> Mono.defer(this::close);
@@ -125,6 +132,11 @@ final class UnlockedConnection implements InvocationHandler {
                 return begin;
             }
         });
+    }
+
+    private Mono<Void> trackCompletion(Mono<Void> request) {
+        return request.doOnSuccess(begun -> completingThread = Thread.currentThread())
+                .doAfterTerminate(() -> completingThread = null);
     }
 
     private Mono<Void> beginImplicitly(Mono<Void> request) {
@@ -179,12 +191,13 @@ final class UnlockedConnection implements InvocationHandler {
     }
 
     /**
-     * Handles a cancellation of the request that has emitted this connection.
+     * Handles a cancellation of the request that has emitted this connection. An operator such as {@code next()} cancels
+     * while it receives the begun transaction. Its subscriber still uses the connection, and must close it.
      *
      * @param cancelRequest passes the cancellation on to the pool
      */
     synchronized Mono<Void> afterCancel(Runnable cancelRequest) {
-        if (release != null) {
+        if (release != null || completingThread == Thread.currentThread()) {
             return Mono.empty();
         }
         if (state == State.IDLE) {
