@@ -145,7 +145,7 @@ public final class Main {
                 Examples:
                   export RLOCK_STORE=redis://localhost:6379
                   rlock run --wait 30s job:backup ./backup.sh
-                  rlock list job:
+                  rlock ls job:
 
                 rlock COMMAND --help lists the options of a command.""");
     }

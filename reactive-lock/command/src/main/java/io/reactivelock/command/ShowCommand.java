@@ -46,20 +46,24 @@ final class ShowCommand implements Command {
         boolean held = false;
         List<FoundLock> entries = FoundLock.named(operations, name).toStream().toList();
         Optional<JobRun> lastRun = lastRun(name, stores, terminal);
-        if (entries.isEmpty() && lastRun.isPresent()) {
+        boolean isIdleJob = entries.isEmpty() && lastRun.isPresent();
+        if (isIdleJob) {
             entries = List.of(new FoundLock(operations, false, new ListedLock(name, 1, List.of(), 0, List.of())));
         }
         for (FoundLock found : entries) {
             held |= !found.lock().holds().isEmpty();
-            FencingToken fence = found.source().fence(name).block();
+            // The exit code of a free lock must not depend on the guard's database.
+            FencingToken fence = isIdleJob ? null : found.source().fence(name).block();
             if (arguments.has(Main.JSON)) {
                 Map<String, @Nullable Object> fields = text.fields(found);
-                fields.put("fence", fence == null ? null : Long.toString(fence.value()));
+                if (!isIdleJob) {
+                    fields.put("fence", fence == null ? null : Long.toString(fence.value()));
+                }
                 lastRun.ifPresent(run -> fields.put("lastRun", LockText.runFields(run)));
                 JsonLines.print(terminal.out(), fields);
             } else {
                 text.details(found).forEach(terminal.out()::println);
-                if (found.source().hasGuard()) {
+                if (!isIdleJob && found.source().hasGuard()) {
                     terminal.out().println(LockText.fenceLine(name, fence));
                 }
                 lastRun.map(LockText::runLines).ifPresent(lines -> lines.forEach(terminal.out()::println));

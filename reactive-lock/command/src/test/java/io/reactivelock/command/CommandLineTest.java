@@ -145,6 +145,19 @@ class CommandLineTest {
     }
 
     @Test
+    void hasTheCommandsOfItsExamples() {
+        Call call = call("--help");
+        assertThat(call.code()).isZero();
+        String help = call.out();
+
+        assertThat(help.substring(help.indexOf("Examples:")).lines().filter(line -> line.startsWith("  rlock ")))
+                .isNotEmpty()
+                .allSatisfy(line -> assertThat(
+                                call(line.strip().split(" ", -1)[1] + " --help").code())
+                        .isZero());
+    }
+
+    @Test
     @DisplayName("shows control characters and marks of direction as code points")
     void showsInvisibleCharactersAsCodePoints() {
         assertThat(Terminal.safe("ä b" + (char) 0x1b + "[2J\n" + (char) 0x202e + (char) 0xa0))

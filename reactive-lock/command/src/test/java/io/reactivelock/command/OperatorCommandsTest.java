@@ -143,6 +143,9 @@ class OperatorCommandsTest {
         Call show = new Call("", "show", name);
         assertThat(show.code()).isEqualTo(ExitCode.NO);
         assertThat(show.out()).contains("last run   FAILED after", started, "pod\\u{001b}3");
+        Call withGuard = new Call("", "show", "--fence", REDIS.server().uri(), name);
+        assertThat(withGuard.code()).isEqualTo(ExitCode.NO);
+        assertThat(withGuard.out()).as("the fence of a free lock is not read").isEqualTo(show.out());
         take(name, LONG);
         Call json = new Call("", "show", "--json", name);
         assertThat(json.code()).isZero();
