@@ -243,7 +243,7 @@ final class ProxyChecker implements BeanPostProcessor, SmartInitializingSingleto
     /** Annotations that take effect only if the method is called through the bean's proxy. */
     private enum AdvisedAnnotation {
         LOCKED("lockedAdvisor", "without its lock"),
-        LEADER_ONLY("leaderOnlyAdvisor", "on every instance");
+        LEADER_ONLY("reactiveLockLeaderOnlyAdvisor", "on every instance");
 
         private final String advisor;
         private final String consequence;

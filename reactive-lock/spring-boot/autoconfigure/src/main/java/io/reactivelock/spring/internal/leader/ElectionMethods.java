@@ -6,6 +6,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.config.EmbeddedValueResolver;
+import org.springframework.context.event.EventListener;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.ScheduledAnnotationBeanPostProcessor;
@@ -14,12 +15,13 @@ import org.springframework.util.ClassUtils;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/** Reports the {@code @LeaderOnly} methods of one election whose schedule is disabled here. Thread-safe. (I12) */
+/** Tracks how the {@code @LeaderOnly} methods of one election are scheduled on this instance. Thread-safe. (I12) */
 final class ElectionMethods {
     private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
 
     private final String election;
     private final ConfigurableListableBeanFactory beans;
+    private volatile boolean areOnlyScheduled = true;
 
     // Guarded by this
     private final Set<String> disabled = new LinkedHashSet<>();
@@ -31,11 +33,21 @@ final class ElectionMethods {
     }
 
     void add(Method method) {
-        if (hasDisabledSchedule(method)) {
+        Set<Scheduled> schedules =
+                AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
+        if (schedules.isEmpty() || AnnotatedElementUtils.hasAnnotation(method, EventListener.class)) {
+            areOnlyScheduled = false;
+        }
+        if (!schedules.isEmpty() && areDisabled(schedules)) {
             synchronized (this) {
                 hasChanged |= disabled.add(ClassUtils.getQualifiedMethodName(method));
             }
         }
+    }
+
+    /** Returns whether each method is scheduled, and none is an event listener. */
+    boolean areOnlyScheduled() {
+        return areOnlyScheduled;
     }
 
     /** Warns once for each new method. The instance still campaigns, because a test or other code may call them. */
@@ -52,12 +64,7 @@ final class ElectionMethods {
         }
     }
 
-    private boolean hasDisabledSchedule(Method method) {
-        Set<Scheduled> schedules =
-                AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
-        if (schedules.isEmpty()) {
-            return false;
-        }
+    private boolean areDisabled(Set<Scheduled> schedules) {
         EmbeddedValueResolver values = new EmbeddedValueResolver(beans);
         return beans.getBeanNamesForType(ScheduledAnnotationBeanPostProcessor.class, true, false).length == 0
                 || schedules.stream()

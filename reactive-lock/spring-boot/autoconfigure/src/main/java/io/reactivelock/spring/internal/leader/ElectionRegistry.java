@@ -93,7 +93,8 @@ public final class ElectionRegistry extends GracefulLifecycle
 
     /**
      * Creates a lifecycle bean that lets an idle leader hand over before the web server drains. Listeners for
-     * {@code ContextClosedEvent} and beans of the default phase run first, so they can still call leader methods.
+     * {@code ContextClosedEvent} and beans of the default phase run first, so they can still call the methods of an
+     * election that {@link #onClosing} has not left.
      */
     public GracefulLifecycle createEarlyHandover() {
         ElectionRegistry registry = this;
@@ -145,10 +146,22 @@ public final class ElectionRegistry extends GracefulLifecycle
                 .orElseGet(Schedulers::parallel);
         candidates.values().removeIf(LeaderCandidate::isWithdrawn); // the context was stopped and started again
         elections.forEach((name, methods) -> {
-            LeaderCandidate candidate = candidates.computeIfAbsent(
-                    name, absent -> new LeaderCandidate(profiles.request(name), election, guards, clock));
             methods.warnOfDisabledSchedules();
-            candidate.campaign();
+            LeaderCandidate candidate = new LeaderCandidate(profiles.request(name), election, guards, clock);
+            if (candidates.putIfAbsent(name, candidate) == null) {
+                candidate.campaign();
+            }
+        });
+    }
+
+    /** Spring's scheduler stops at the close event, so a slow listener would keep these methods from running anywhere. */
+    @Override
+    protected void onClosing() {
+        elections.forEach((name, methods) -> {
+            LeaderCandidate candidate = candidates.get(name);
+            if (candidate != null && methods.areOnlyScheduled()) {
+                candidate.withdraw().subscribe();
+            }
         });
     }
 

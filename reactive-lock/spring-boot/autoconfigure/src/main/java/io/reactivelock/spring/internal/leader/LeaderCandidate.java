@@ -5,7 +5,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -27,7 +26,6 @@ final class LeaderCandidate {
     private final LeaderFences fences;
     private final Scheduler clock;
     private final Disposable.Swap campaign = Disposables.swap();
-    private final AtomicBoolean isCampaigning = new AtomicBoolean();
     private volatile long highestFence;
 
     // Written under this
@@ -59,11 +57,8 @@ final class LeaderCandidate {
         return campaign.isDisposed();
     }
 
-    /** Starts campaigning, if not yet started. If a guard rejects the token, steps down and campaigns again. */
+    /** Starts campaigning. If a guard rejects the token, steps down and campaigns again. */
     void campaign() {
-        if (isCampaigning.getAndSet(true)) {
-            return;
-        }
         campaign.update(Flux.defer(() -> election.campaign(request()))
                 .switchMap(this::leadUntilRejected)
                 .next() // cancels the campaign, which releases the lock

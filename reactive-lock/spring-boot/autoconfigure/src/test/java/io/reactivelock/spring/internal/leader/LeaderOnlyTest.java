@@ -48,6 +48,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.DependsOn;
 import org.springframework.context.annotation.Lazy;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.context.event.EventListener;
@@ -161,6 +162,14 @@ class LeaderOnlyTest {
 
         public AtomicBoolean flushed() {
             return flushed;
+        }
+    }
+
+    static class OwnNames {
+        @Bean
+        @DependsOn("leaderTerms")
+        String leaderOnlyAdvisor() {
+            return "own";
         }
     }
 
@@ -357,6 +366,29 @@ class LeaderOnlyTest {
 
         assertThat(leader.token().block(PATIENCE)).isEqualTo(token);
         assertThat(fence.isDeleted).isFalse();
+    }
+
+    @Test
+    void handsScheduledMethodsOverDuringASlowCloseListener() {
+        AnnotationConfigApplicationContext first = start(Scheduling.class, Report.class);
+        Report second = start(Scheduling.class, Report.class).getBean(Report.class);
+        AtomicBoolean ranElsewhere = new AtomicBoolean();
+        first.addApplicationListener((ContextClosedEvent closing) -> {
+            time.advanceTimeBy(Duration.ofSeconds(2));
+            ranElsewhere.set(second.token().isPresent());
+        });
+
+        first.close();
+
+        assertThat(ranElsewhere).isTrue();
+    }
+
+    @Test
+    void keepsItsReleasedBeanNamesUnlessTheApplicationUsesThem() {
+        AnnotationConfigApplicationContext instance = start(Billing.class, OwnNames.class);
+
+        assertThat(instance.getBean("leaderOnlyAdvisor")).isEqualTo("own");
+        assertThat(billing(instance).token().block(PATIENCE)).isPositive();
     }
 
     @Test
