@@ -201,19 +201,32 @@ class SharedPoolTest extends VirtualTimeFixture {
     @DisplayName("G7: a caller without a lock can take a begun transaction from a Flux, which cancels its request")
     void keepsATransactionThatIsTakenFromAFlux(Pair pair) throws SQLException {
         open(pair);
-        Flux<Connection> begun = unlocked.flux()
-                .hide()
-                .flatMap(tx -> Mono.from(tx.beginTransaction()).thenReturn(tx));
 
         await(
                 "a transaction",
                 Mono.usingWhen(
-                        begun,
+                        begunTransaction(),
                         tx -> execute(tx, Bank.insert(1)),
                         tx -> Mono.from(tx.commitTransaction()).then(Mono.from(tx.close()))));
         await("the next borrower", insert(unlocked));
+        time.advanceTimeBy(OPTIONS.replyTimeout());
 
         assertThat(bookings()).containsExactly("1", "1");
+        assertThat(log.getErrContent()).doesNotContain("was not closed");
+    }
+
+    @ParameterizedTest
+    @MethodSource("drivers")
+    @DisplayName("G7: a transaction that is taken from a Flux and never closed is rolled back")
+    void rollsBackAnAbandonedTransactionFromAFlux(Pair pair) throws SQLException {
+        open(pair);
+        await("an uncommitted write", begunTransaction().next().flatMap(tx -> execute(tx, Bank.insert(2))));
+
+        time.advanceTimeBy(OPTIONS.replyTimeout());
+        await("the next borrower", insert(unlocked));
+
+        assertThat(bookings()).containsExactly("1");
+        assertThat(log.getErrContent()).contains("was not closed");
     }
 
     @ParameterizedTest
@@ -291,6 +304,12 @@ class SharedPoolTest extends VirtualTimeFixture {
                         .then(insert(unlocked)));
 
         assertThat(bookings()).containsExactly("1", "1");
+    }
+
+    private Flux<Connection> begunTransaction() {
+        return unlocked.flux()
+                .hide()
+                .flatMap(tx -> Mono.from(tx.beginTransaction()).thenReturn(tx));
     }
 
     private LockBackend store() {

@@ -11,6 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.util.Loggers;
 import reactor.util.context.Context;
 
@@ -60,6 +61,7 @@ final class UnlockedConnection implements InvocationHandler {
 
     // Guarded by this
     private boolean isTakenBack;
+    private Sinks.@Nullable Empty<Void> awaitedClose;
 
     UnlockedConnection(Connection delegate, Supplier<CallRunner<Connection>> runner) {
         this.delegate = delegate;
@@ -76,11 +78,7 @@ final class UnlockedConnection implements InvocationHandler {
         try {
             return switch (method.getName()) {
                 case "equals" -> proxy == arguments[0];
-                case "beginTransaction" -> {
-                    Mono<Void> request = request(method, arguments);
-                    // Spring always passes a definition, and never keeps a transaction that it has cancelled.
-                    yield begin(method.getParameterCount() == 0 ? trackCompletion(request) : request);
-                }
+                case "beginTransaction" -> begin(trackCompletion(request(method, arguments)));
                 case "commitTransaction" -> commit(request(method, arguments));
                 case "rollbackTransaction" -> Mono.defer(this::rollBack);
                 case "close" -> Mono.defer(this::close);
@@ -183,6 +181,9 @@ final class UnlockedConnection implements InvocationHandler {
     }
 
     private synchronized Mono<Void> close() {
+        if (awaitedClose != null) {
+            awaitedClose.tryEmitEmpty();
+        }
         if (release == null) {
             boolean isSettled = state == State.IDLE || (state == State.OPEN && !isImplicit);
             release = (isSettled ? Mono.defer(() -> Mono.from(delegate.close())) : rollBackAndRelease()).cache();
@@ -192,13 +193,23 @@ final class UnlockedConnection implements InvocationHandler {
 
     /**
      * Handles a cancellation of the request that has emitted this connection. An operator such as {@code next()} cancels
-     * while it receives the begun transaction. Its subscriber still uses the connection, and must close it.
+     * while it receives the begun transaction. Its subscriber may still use the connection, so it has the reply
+     * timeout to close it.
      *
      * @param cancelRequest passes the cancellation on to the pool
      */
     synchronized Mono<Void> afterCancel(Runnable cancelRequest) {
-        if (release != null || completingThread == Thread.currentThread()) {
+        if (release != null) {
             return Mono.empty();
+        }
+        if (completingThread == Thread.currentThread() && awaitedClose == null) {
+            awaitedClose = Sinks.empty();
+            return runner.get().timeouts().limit(awaitedClose.asMono()).onErrorResume(timeout -> {
+                Loggers.getLogger(UnlockedConnection.class)
+                        .warn("A connection was not closed after its request was cancelled, so any open transaction is"
+                                + " rolled back");
+                return afterCancel(cancelRequest);
+            });
         }
         if (state == State.IDLE) {
             isTakenBack = true;
