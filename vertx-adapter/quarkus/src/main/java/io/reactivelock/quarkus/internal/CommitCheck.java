@@ -51,8 +51,7 @@ record CommitCheck(JdbcFencingGuard guard, List<BoundLease> leases, boolean hasS
         } catch (SQLException | FencingException e) {
             // The blocking client throws a guard's exception unwrapped if it is the cause of an SQLException.
             throw new IllegalStateException(
-                    "the fence check on the default datasource failed; begin a transaction on another datasource inside"
-                            + " HeldLock.unfenced",
+                    "the fence check on the default datasource failed",
                     e instanceof SQLException ? e : new SQLException(e));
         }
     }

@@ -75,8 +75,8 @@ class JtaFence {
         // An AFTER_SUCCESS observer runs in an ended transaction, where statements would auto-commit without a check.
         if (status != Status.STATUS_ACTIVE && status != Status.STATUS_MARKED_ROLLBACK) {
             if (method.locked().fenced()) {
-                throw new IllegalStateException(method.name() + " was called in a transaction that has ended, so its"
-                        + " writes cannot be fenced; give the method @Transactional(REQUIRES_NEW)");
+                throw new IllegalStateException(method.name() + " was called in a transaction that has ended or timed"
+                        + " out. A method that a transactional observer calls needs @Transactional(REQUIRES_NEW)");
             }
             return;
         }

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.Advisor;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -388,6 +389,7 @@ class LeaderOnlyTest {
         AnnotationConfigApplicationContext instance = start(Billing.class, OwnNames.class);
 
         assertThat(instance.getBean("leaderOnlyAdvisor")).isEqualTo("own");
+        assertThat(start(Billing.class).getBean("leaderOnlyAdvisor")).isInstanceOf(Advisor.class);
         assertThat(billing(instance).token().block(PATIENCE)).isPositive();
     }
 
