@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.quarkus.narayana.jta.QuarkusTransaction;
 import io.quarkus.test.QuarkusUnitTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.reactivelock.FencingToken;
@@ -30,6 +29,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.concurrent.Callable;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.FutureTask;
 import javax.sql.DataSource;
@@ -70,6 +70,11 @@ class JdbcOnlyTest {
             return "sent";
         }
 
+        @Transactional(TxType.REQUIRES_NEW)
+        Object newTransaction(Callable<?> work) throws Exception {
+            return work.call();
+        }
+
         void afterCommit(@Observes(during = TransactionPhase.AFTER_SUCCESS) Runnable task) {
             task.run();
         }
@@ -101,12 +106,12 @@ class JdbcOnlyTest {
     Event<Runnable> events;
 
     @Test
-    void runsAnUnfencedMethodAfterACommit() {
+    void runsAnUnfencedMethodAfterACommit() throws Exception {
         assertThat(afterCommit(ledger::mail)).succeedsWithin(Duration.ZERO).isEqualTo("sent");
     }
 
     @Test
-    void rejectsAFencedMethodThatWouldJoinAnEndedTransaction() throws SQLException {
+    void rejectsAFencedMethodThatWouldJoinAnEndedTransaction() throws Exception {
         assertThat(afterCommit(() -> ledger.transaction(5, () -> insert(5))))
                 .failsWithin(Duration.ZERO)
                 .withThrowableThat()
@@ -116,8 +121,8 @@ class JdbcOnlyTest {
 
     @Test
     void exemptsATransactionThatCannotBeChecked() throws Exception {
-        Callable<String> readOnly = () -> QuarkusTransaction.requiringNew()
-                .call(() -> Applications.query(pool, "SELECT set_config('transaction_read_only', 'on', true)"));
+        Callable<Object> readOnly = () -> ledger.newTransaction(
+                () -> Applications.query(pool, "SELECT set_config('transaction_read_only', 'on', true)"));
 
         assertThatThrownBy(() -> ledger.transaction(6, readOnly)).hasStackTraceContaining("read-only");
         assertThat(ledger.transaction(6, () -> HeldLock.unfenced(readOnly::call))).isEqualTo("on");
@@ -174,9 +179,9 @@ class JdbcOnlyTest {
         assertThat(guard.highestToken("young").blockOptional()).isPresent();
     }
 
-    private Future<Object> afterCommit(Callable<Object> work) {
+    private Future<Object> afterCommit(Callable<Object> work) throws Exception {
         FutureTask<Object> task = new FutureTask<>(work);
-        QuarkusTransaction.requiringNew().run(() -> events.fire(task::run));
+        ledger.newTransaction(Executors.callable(() -> events.fire(task::run)));
         return task;
     }
 
