@@ -21,6 +21,7 @@ class FiguresTest {
 
         Stream<String> published = Stream.of(
                         ratios("sale", "Reactor, the lock without a guard"),
+                        ratios("sale", "Reactor, Redisson's fenced lock and an upsert"),
                         ratios("sale", "Reactor on R2DBC, `lockAndWrite`"),
                         ratios("sale", "`@Locked @Transactional` on R2DBC"),
                         ratios("sale-mysql", "Reactor on R2DBC, `lockAndWrite`"),
