@@ -12,7 +12,8 @@ import org.junit.jupiter.api.Test;
 /** Keeps the README's figures equal to the tables that they come from. */
 class FiguresTest {
     private static final String NOT_MEASURED = "not measured";
-    private static final Pattern QUOTED = Pattern.compile("\\d+[.,]\\d+|(?<=\\| )\\d+(?= \\|)|" + NOT_MEASURED);
+    private static final Pattern QUOTED =
+            Pattern.compile("\\d+[.,]\\d+|\\d+(?= stale)|(?<=\\| )\\d+(?= \\|)|" + NOT_MEASURED);
 
     @Test
     void quotesThePublishedFigures() {
