@@ -121,7 +121,8 @@ final class ScopedWork {
     }
 
     private Mono<Boolean> releaseAfterFailure(Lease lease, Throwable failure) {
-        if (failure instanceof RefusedGrantException && lease instanceof RefusableLease refused) {
+        if (lease instanceof RefusableLease refused
+                && (failure instanceof RefusedGrantException || RefusableLease.isMarkedUnused(lease.token()))) {
             refused.dropMinimumHold();
         }
         return release(lease);

@@ -10,6 +10,7 @@ import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.RefusableLease;
 import io.reactivelock.shared.internal.TextCache;
 import io.reactivelock.shared.internal.TokenFloors;
 import io.reactivelock.shared.internal.TurnState;
@@ -259,7 +260,9 @@ public final class SqlGuard<C> {
             FencingToken token,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         if (!advancesInWrite()) {
-            return advance(resource, token).onErrorMap(grant::advanceFailed).then(write(resource, token, null, work));
+            return advance(resource, token)
+                    .onErrorMap(error -> advanceFailed(grant, token, error))
+                    .then(write(resource, token, null, work));
         }
         GuardTransaction.Plan plan = fences.advancingWrite(resource, token);
         return Mono.defer(() -> {
@@ -275,16 +278,22 @@ public final class SqlGuard<C> {
                         if (error instanceof StaleTokenException stale) {
                             TokenFloors.refused(token, stale.highest());
                         }
-                        return grant.advanceFailed(error);
+                        return advanceFailed(grant, token, error);
                     });
         });
     }
 
-    /** Calls {@link GrantRetry#advanceFailed}, except for the rejection of a nested call, which cannot get a new token. */
+    /**
+     * Maps the error with {@link GrantRetry#advanceFailed}, and drops the minimum hold, which would block a retry. A
+     * nested call keeps the outer minimum, and its rejection is final, because it cannot get a new token. (C10)
+     */
     public static Throwable advanceFailed(GrantRetry grant, FencingToken token, Throwable error) {
-        return error instanceof StaleTokenException && KnownTurns.of(token) != null
-                ? error
-                : grant.advanceFailed(error);
+        if (KnownTurns.of(token) == null) {
+            RefusableLease.markUnused(token);
+        } else if (error instanceof StaleTokenException) {
+            return error;
+        }
+        return grant.advanceFailed(error);
     }
 
     private <T> Mono<T> write(

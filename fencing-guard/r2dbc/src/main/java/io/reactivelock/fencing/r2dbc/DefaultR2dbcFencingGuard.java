@@ -16,7 +16,6 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.internal.BindRecorder;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
-import io.reactivelock.shared.internal.RefusableLease;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Objects;
@@ -95,15 +94,10 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     /** Notes the advance before its commit, because a nested call's own advance would wait for this transaction. */
     private <T> Mono<T> advanceAndWrite(
             GrantRetry grant, Lease lease, Function<? super Connection, ? extends Publisher<? extends T>> work) {
-        Mono<T> write = guard.advanceAndWrite(grant, lease.name(), lease.token(), whileValid(lease, connection -> {
+        return guard.advanceAndWrite(grant, lease.name(), lease.token(), whileValid(lease, connection -> {
             lease.noteAdvanced(fence());
             return work.apply(connection);
         }));
-        return write.doOnError(error -> {
-            if (!lease.hasAdvanced(fence()) && lease instanceof RefusableLease unused) {
-                unused.dropMinimumHold();
-            }
-        });
     }
 
     /** Commits a nested call's advance first, because the outer lease outlasts a rollback of the work. (A17) */

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
 /**
@@ -129,6 +130,42 @@ public abstract class EquivalenceContract {
         assertThat(written()).isZero();
         assertThat(backend.held).isEmpty();
         assertThat(fence(request)).isIn(form.isLockAndWrite() ? List.of(before, granted()) : List.of(granted()));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void failedAdvanceKeepsNoMinimumHold(Form form) { // C10
+        LockRequest request = heldForAnHour(form);
+
+        assertTransientWhenCut(form, locks, request);
+
+        assertThat(backend.held).doesNotContainKey(request.name());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void failedWorkKeepsTheMinimumHold(Form form) { // C10
+        LockRequest request = heldForAnHour(form);
+
+        assertThatThrownBy(() -> await(call(form, request, this::insertAndFail)))
+                .hasMessage("sold out");
+
+        assertThat(backend.held).containsKey(request.name());
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void failedAdvanceOfANestedCallKeepsTheOuterMinimumHold(Form form) { // C10
+        LockRequest request = heldForAnHour(form);
+        Mono<Void> outer = locks.withLock(
+                request,
+                lease -> Mono.fromRunnable(() -> assertTransientWhenCut(form, within(lease), request.reentrant()))
+                        .subscribeOn(Schedulers.boundedElastic())
+                        .then(Mono.error(new IllegalStateException("sold out"))));
+
+        assertThatThrownBy(() -> await(outer)).hasMessage("sold out");
+
+        assertThat(backend.held).containsKey(request.name());
     }
 
     @ParameterizedTest
@@ -347,6 +384,10 @@ public abstract class EquivalenceContract {
             await(guard.advance(name, earlier));
         }
         return LockRequest.of(name).waitTime(PATIENCE).leaseTime(PATIENCE.multipliedBy(5));
+    }
+
+    private LockRequest heldForAnHour(Form form) {
+        return request(form).leaseTime(Duration.ofHours(1)).holdAtLeast(Duration.ofHours(1));
     }
 
     Lease acquire(LockRequest request) {

@@ -1,5 +1,7 @@
 package io.reactivelock.shared.internal;
 
+import io.reactivelock.FencingToken;
+
 /** A lease of the engine, which can be told that no work has begun under it. (D4, I11) */
 public interface RefusableLease {
     /**
@@ -7,4 +9,13 @@ public interface RefusableLease {
      * would only shut out the next acquire, such as one for a higher token. A nested lease keeps the outer minimum.
      */
     void dropMinimumHold();
+
+    /** Makes a failing {@code withLock} drop its minimum hold. For adapters, which have the token but not the lease. */
+    static void markUnused(FencingToken token) {
+        KnownTokens.addFact(token, RefusableLease.class);
+    }
+
+    static boolean isMarkedUnused(FencingToken token) {
+        return KnownTokens.factsOf(token).contains(RefusableLease.class);
+    }
 }
