@@ -9,21 +9,18 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.shared.internal.RefusedGrantException;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 
 /**
- * One call of a blocking {@link JobMethod}. Its retries and its work stay on the caller's thread. It needs the optional
- * dependency {@code reactive-lock-blocking}.
- *
- * @param advance advances the fence of a lease, if the scope leaves that to the work's first statement
+ * One call of a blocking {@link JobMethod}, whose work stays on the caller's thread. It needs the optional dependency
+ * {@code reactive-lock-blocking}.
  */
 public record BlockingJob<E extends Throwable>(
-        JobMethod job,
-        Scope<E> scope,
-        Function<Lease, Mono<Void>> advance,
-        LockRequest request,
-        ThreadLeases.Call<Optional<Object>, E> work) {
+        JobMethod job, Scope<E> scope, Fence fence, LockRequest request, ThreadLeases.Call<Optional<Object>, E> work) {
     /** Tries once to acquire a lock, and runs work under it. */
     @FunctionalInterface
     public interface Scope<E extends Throwable> {
@@ -31,23 +28,47 @@ public record BlockingJob<E extends Throwable>(
         Optional<Object> run(LockRequest request, Work<Optional<Object>, E> work) throws E;
     }
 
-    /** Returns empty for a skipped call. */
+    /** The fence of a scope that leaves its advance to the work's first statement. */
+    @FunctionalInterface
+    public interface Fence {
+        Mono<Void> advance(Lease lease);
+
+        /** Makes the lease's work wait before it uses the database, until the result is disposed. */
+        default Disposable delayUse(Lease lease, Mono<Void> wait) {
+            return Disposables.disposed();
+        }
+    }
+
+    /** Retries on the caller's thread. Returns empty for a skipped call. */
     public Optional<Object> run() throws E {
-        if (!job.enter()) {
+        return run(null, trigger -> false);
+    }
+
+    /**
+     * Returns empty for a skipped or rescheduled call.
+     *
+     * @param resumed the trigger that this call continues, or null to start one
+     * @param reschedule returns true if it takes over a trigger that needs a retry, and must then continue or end it
+     */
+    public Optional<Object> run(@Nullable JobTrigger resumed, Predicate<JobTrigger> reschedule) throws E {
+        if (resumed == null ? !job.enter() : !job.enter(resumed)) {
             return Optional.empty();
         }
         try {
-            return runAndRecord(job.schedule().trigger());
+            return runAndRecord(resumed == null ? job.schedule().trigger() : resumed, reschedule);
         } finally {
             job.calls().leave();
         }
     }
 
-    private Optional<Object> runAndRecord(JobTrigger trigger) throws E {
+    private Optional<Object> runAndRecord(JobTrigger trigger, Predicate<JobTrigger> reschedule) throws E {
         Optional<Object> result;
         try {
             do {
                 result = attempt(trigger);
+                if (trigger.isPending() && trigger.isRetrying() && reschedule.test(trigger)) {
+                    return result;
+                }
             } while (trigger.isPending() && awaitRetry(trigger));
         } catch (Throwable e) {
             BlockingCalls.awaitUninterruptibly(trigger.end(e));
@@ -94,15 +115,18 @@ public record BlockingJob<E extends Throwable>(
     }
 
     private Optional<Object> runIfClaimed(JobTrigger trigger, Lease lease) throws E {
-        if (!BlockingCalls.awaitUninterruptibly(trigger.claim(lease, advance.apply(lease)))
+        if (!BlockingCalls.awaitUninterruptibly(trigger.claim(lease, fence.advance(lease)))
                 .orElseThrow()) {
             return Optional.empty();
         }
+        Optional<Disposable> delay = trigger.pendingAdvance().map(wait -> fence.delayUse(lease, wait));
         try {
             return work.run();
         } catch (Throwable e) {
             job.warnOfUnfinishedRun(e);
             throw e;
+        } finally {
+            delay.ifPresent(Disposable::dispose);
         }
     }
 }

@@ -32,6 +32,15 @@ public record JobMethod(String name, Logger log, ScheduledJob schedule, RunningC
         return isAllowed;
     }
 
+    /** Like {@link #enter()}, but a shutdown ends the trigger as missed. */
+    boolean enter(JobTrigger resumed) {
+        boolean isAllowed = calls.enter(false);
+        if (!isAllowed) {
+            resumed.cancel().subscribe();
+        }
+        return isAllowed;
+    }
+
     /** Runs a reactive method if it can claim the period under the subscriber's lease. */
     public <T> Flux<T> ifClaimed(JobTrigger call, Supplier<? extends Publisher<T>> work) {
         return Flux.usingWhen(

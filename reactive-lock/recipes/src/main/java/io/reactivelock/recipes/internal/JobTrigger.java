@@ -8,14 +8,12 @@ import io.reactivelock.LockObserver.JobOutcome;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.JobRun.Outcome;
 import io.reactivelock.shared.internal.RefusableLease;
-import io.reactivelock.shared.internal.RefusedGrantException;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.concurrent.CancellationException;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -41,6 +39,7 @@ public final class JobTrigger {
     private final long triggeredAt;
     private final RetryWindow window;
     private final PeriodClaim claim;
+    private final JobAdvance fence;
 
     private volatile LastRun.@Nullable Run run;
     private volatile boolean isSkipped;
@@ -57,6 +56,7 @@ public final class JobTrigger {
         this.triggeredAt = job.now();
         this.window = new RetryWindow(job, period);
         this.claim = new PeriodClaim(job, window, period);
+        this.fence = new JobAdvance(job, window);
     }
 
     /** Returns the request for the next attempt. */
@@ -72,7 +72,7 @@ public final class JobTrigger {
     /**
      * Claims the period for work that advances its fence only with its first statement.
      *
-     * @param advance advances the fence beforehand, to wait for the database while the period is still unclaimed
+     * @param advance advances the fence beforehand, to detect a rejected token while the period is still unclaimed
      */
     public Mono<Boolean> claim(Lease lease, Mono<Void> advance) {
         return Mono.defer(() -> {
@@ -96,7 +96,7 @@ public final class JobTrigger {
     }
 
     private Mono<Boolean> claimByRecord(Lease lease, Mono<Void> advance) {
-        return claim.claim(lease, Mono.defer(() -> awaitDatabase(advance)))
+        return claim.claim(lease, Mono.defer(() -> fence.tryOnce(lease, advance)))
                 .doOnNext(isClaimed -> {
                     if (!isClaimed) {
                         skip(ALREADY_RUN);
@@ -112,33 +112,9 @@ public final class JobTrigger {
                 });
     }
 
-    /**
-     * The work may not need the database, so it starts anyway after half of the time for retries, after a tenth of its
-     * maximum hold time, or when a shutdown begins. Only a rejected token fails the claim.
-     */
-    private Mono<Void> awaitDatabase(Mono<Void> advance) {
-        Duration half = window.remaining().dividedBy(2);
-        Duration limit = job.request
-                .maxHold()
-                .map(hold -> hold.dividedBy(10))
-                .filter(tenth -> tenth.compareTo(half) < 0)
-                .orElse(half);
-        if (limit.toSeconds() < 1) {
-            return Mono.empty(); // such a limit could cancel a healthy call
-        }
-        BooleanSupplier isClosing = job.host.isClosing();
-        Mono<Long> closing = Mono.delay(Duration.ofSeconds(1), job.clock)
-                .repeat(() -> !isClosing.getAsBoolean())
-                .last();
-        return window.retry(() -> advance)
-                .timeout(closing, Mono.error(() -> new CancellationException("the application is shutting down")))
-                .timeout(limit, job.clock)
-                .onErrorResume(e -> !(e instanceof RefusedGrantException), e -> {
-                    LOG.warn(
-                            job + " could not advance its fence, and leaves that to its first statement. If it needs no"
-                                    + " database, set fenced = FALSE: " + e);
-                    return Mono.empty();
-                });
+    /** Returns the retries of a failed advance, which the work awaits before it uses the database. They never fail. */
+    public Optional<Mono<Void>> pendingAdvance() {
+        return fence.pending();
     }
 
     private Mono<Boolean> claimByHold(Lease lease) {
@@ -208,6 +184,24 @@ public final class JobTrigger {
         return claim.isTaken()
                 .onErrorReturn(window::accepts, false)
                 .flatMap(isTaken -> isTaken ? Mono.fromRunnable(() -> skip(ALREADY_RUN)) : window.pause());
+    }
+
+    /**
+     * Like {@link #afterAttempt}, but also waits until the store answers, for a caller whose attempts occupy a shared
+     * thread. The time until {@link #resume}, in which other jobs may have that thread, does not count as retrying.
+     */
+    public Mono<Void> suspend() {
+        return afterAttempt()
+                .then(Mono.defer(() -> isPending() ? window.retry(claim::isTaken) : Mono.just(false)))
+                .flatMap(isTaken -> Mono.fromRunnable(isTaken ? () -> skip(ALREADY_RUN) : window::suspend));
+    }
+
+    public void resume() {
+        window.resume();
+    }
+
+    boolean isRetrying() {
+        return window.isRetrying();
     }
 
     public boolean isPending() {

@@ -21,6 +21,7 @@ final class RetryWindow {
     private final long latest;
 
     private volatile long startedNanos;
+    private volatile long usedNanos;
     private volatile @Nullable Throwable failure;
 
     RetryWindow(ScheduledJob job, long period) {
@@ -78,6 +79,17 @@ final class RetryWindow {
     void restart() {
         if (!reliesOnHold(job)) {
             startedNanos = nanos();
+        }
+    }
+
+    void suspend() {
+        usedNanos = nanos() - startedNanos;
+    }
+
+    /** Continues with the time that was left at {@link #suspend}, unless a minimum hold elsewhere limits it. */
+    void resume() {
+        if (!reliesOnHold(job)) {
+            startedNanos = nanos() - usedNanos;
         }
     }
 

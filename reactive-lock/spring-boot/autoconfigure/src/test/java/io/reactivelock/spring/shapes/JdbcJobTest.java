@@ -6,12 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Instant;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
@@ -19,6 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** A blocking job whose locks are outside its database, so that the grant does not advance the fence. */
 @Tag("full")
@@ -37,11 +41,15 @@ class JdbcJobTest {
         public void write(Runnable work) {
             work.run();
         }
+
+        @Scheduled(cron = "0 0 0 29 2 *")
+        @Locked(name = "mail:${sku}", oncePerPeriod = true)
+        public String mail() {
+            return "sent";
+        }
     }
 
-    @Test
-    @DisplayName("I14: waits for its database before it records the period")
-    void survivesAnOutageOfItsDatabase() {
+    private void startWithRefusingPool() {
         HikariDataSource pool = new HikariDataSource(shop.pool(main)) {
             @Override
             public Connection getConnection() throws SQLException {
@@ -57,7 +65,23 @@ class JdbcJobTest {
                     beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
                 },
                 "sku=" + sku);
-        refusals.set(2);
+    }
+
+    @Test
+    @DisplayName("I14: does not wait for a database that it never uses")
+    void runsWithoutSqlDuringAnOutage() {
+        startWithRefusingPool();
+        refusals.set(3);
+
+        assertThat(shop.context().getBean(Report.class).mail()).isEqualTo("sent");
+        assertThat(refusals).as("the outage still lasts").hasPositiveValue();
+    }
+
+    @Test
+    @DisplayName("I14: waits for its database before it borrows a connection")
+    void survivesAnOutageOfItsDatabase() {
+        startWithRefusingPool();
+        refusals.set(3);
 
         shop.context().getBean(Report.class).write(shop.sale("plain", sku));
 
@@ -70,7 +94,14 @@ class JdbcJobTest {
         shop.start(
                 beans -> {
                     JdbcShop.primary(beans, () -> shop.pool(main));
-                    beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+                    VirtualTimeScheduler time = VirtualTimeScheduler.create(); // the advance cannot time out
+                    time.advanceTimeTo(Instant.parse("2027-01-01T00:00:00Z"));
+                    LockBackend store = InMemoryLockBackend.create(time);
+                    beans.registerBean(LockBackend.class, () -> store);
+                    beans.registerBean(
+                            LockClient.class,
+                            () -> LockClient.create(
+                                    store, LockClientOptions.defaults().scheduler(time)));
                 },
                 "sku=" + sku);
         JdbcFencingGuard.create(main.driver())

@@ -10,10 +10,12 @@ import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.pools.FencedPools;
+import io.reactivelock.spring.internal.pools.PoolFence;
 import io.reactivelock.spring.internal.pools.PoolState;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
@@ -45,8 +47,12 @@ public final class AdvancingClients {
     }
 
     static boolean isFenced(FencingGuard guard, FencedPools pools) {
+        return fencesOf(guard, pools).findAny().isPresent();
+    }
+
+    static Stream<PoolFence> fencesOf(FencingGuard guard, FencedPools pools) {
         return pools.all().stream()
-                .anyMatch(fence ->
+                .filter(fence ->
                         fence.state() == PoolState.FENCED && fence.guard().equals(guard));
     }
 

@@ -1,13 +1,11 @@
 package io.reactivelock.spring.internal.aop;
 
-import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.BlockingLockClient.Work;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.pools.FencedPools;
@@ -18,7 +16,6 @@ import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.core.annotation.MergedAnnotation;
-import org.springframework.transaction.support.TransactionSynchronizationManager;
 import reactor.core.publisher.Mono;
 
 /**
@@ -36,7 +33,7 @@ record BlockingLockExecutor(
         boolean isGuardNamed,
         @Nullable FencedPools pools) {
 
-    private static final boolean HAS_JDBC = OptionalClasses.has("io.reactivelock.fencing.jdbc.JdbcFencingGuard")
+    static final boolean HAS_JDBC = OptionalClasses.has("io.reactivelock.fencing.jdbc.JdbcFencingGuard")
             && OptionalClasses.has("org.springframework.jdbc.datasource.ConnectionHolder");
 
     /**
@@ -86,24 +83,5 @@ record BlockingLockExecutor(
             throw new LockTimeoutException(request.name(), Duration.ZERO, null);
         }
         return result.flatMap(value -> value);
-    }
-
-    /**
-     * Advances the fence now instead of at the first statement. Does nothing in a transactional method, where waiting
-     * for a second connection could deadlock the pool.
-     */
-    Mono<Void> advanceNow(LockRequest request, Lease lease) {
-        FencedPools fenced = pools;
-        if (fenced == null
-                || !HAS_JDBC
-                || TransactionSynchronizationManager.isActualTransactionActive()
-                || TransactionSynchronizationManager.isSynchronizationActive()) {
-            return Mono.empty();
-        }
-        return guard.filter(activeGuard ->
-                        !lease.hasAdvanced(activeGuard.fence()) && AdvancingClients.isFenced(activeGuard, fenced))
-                .flatMap(activeGuard -> activeGuard
-                        .advance(lease.name(), lease.token())
-                        .onErrorMap(GrantRetry.first(request, activeGuard.options())::advanceFailed));
     }
 }

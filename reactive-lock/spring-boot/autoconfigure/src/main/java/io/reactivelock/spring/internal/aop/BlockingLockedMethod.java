@@ -1,20 +1,16 @@
 package io.reactivelock.spring.internal.aop;
 
-import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.recipes.internal.BlockingJob;
 import io.reactivelock.spring.internal.aop.InvocationLocks.LockAttribute;
 import io.reactivelock.spring.internal.orm.OrmSessions;
 import io.reactivelock.spring.internal.scheduling.PeriodicJob;
 import io.reactivelock.spring.internal.transaction.BlockingTransactionPolicy;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.expression.BeanResolver;
-import reactor.core.publisher.Mono;
 
 /**
  * A blocking {@code @Locked} method. Acquires its locks and invokes the target on the calling thread.
@@ -47,9 +43,8 @@ record BlockingLockedMethod(
             if (job == null) {
                 return executor.execute(request, lease -> lockAndProceed(call, locks, index + 1));
             }
-            ThreadLeases.Call<Optional<Object>, Throwable> work = () -> lockAndProceed(call, locks, index + 1);
-            Function<Lease, Mono<Void>> advance = lease -> executor.advanceNow(request, lease);
-            return new BlockingJob<Throwable>(job.runner(), executor::execute, advance, request, work).run();
+            return new BlockingJobCall(executor, request)
+                    .run(job, call.getProxy(), () -> lockAndProceed(call, locks, index + 1));
         }
         if (policy == null) {
             return tracker.track(() -> returnType.proceed(call));

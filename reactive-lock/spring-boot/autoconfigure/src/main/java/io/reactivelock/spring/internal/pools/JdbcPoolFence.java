@@ -18,10 +18,12 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.util.function.SingletonSupplier;
+import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -33,6 +35,7 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
     final DataSource source;
     final FencedPools pools;
     private final Supplier<JdbcFencingGuard> guard;
+    private final Map<FencingToken, Mono<Void>> delays = new ConcurrentHashMap<>();
 
     JdbcPoolFence(String name, DataSource source, FencedPools pools, Supplier<FencingGuardOptions> options) {
         super(name, KnownPools.hasSingleAddress(source));
@@ -47,8 +50,19 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
      * @param credentials the arguments of that call: none, or a user name and password
      */
     final Connection getConnection(@Nullable Object[] credentials) throws SQLException {
+        if (!delays.isEmpty()) {
+            for (BoundLease bound : ThreadLeases.fencedBy(source)) {
+                await(delays.getOrDefault(bound.lease().token(), Mono.empty()));
+            }
+        }
         WrappedBorrow.linkPool(source);
         return WrappedBorrow.handOut(state() == PoolState.EXCLUDED ? borrow(credentials) : checkOut(credentials));
+    }
+
+    @Override
+    public final Disposable delayCheckouts(FencingToken token, Mono<Void> wait) {
+        delays.put(token, wait);
+        return () -> delays.remove(token);
     }
 
     /** Borrows a connection, and fences it if its database has the guard's schema. */

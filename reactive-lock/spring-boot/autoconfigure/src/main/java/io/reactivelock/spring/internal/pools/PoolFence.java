@@ -1,11 +1,14 @@
 package io.reactivelock.spring.internal.pools;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import java.util.Collections;
 import java.util.Set;
 import java.util.WeakHashMap;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
@@ -83,6 +86,11 @@ public abstract class PoolFence {
     public abstract Mono<Void> verifySchema();
 
     public abstract Mono<Void> enforce(String table, String resource);
+
+    /** Makes a token's holder wait before it borrows a JDBC connection, until the result is disposed. (I14) */
+    public Disposable delayCheckouts(FencingToken token, Mono<Void> wait) {
+        return Disposables.disposed();
+    }
 
     public final String name() {
         return name;

@@ -18,12 +18,14 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.annotation.Schedules;
+import org.springframework.scheduling.config.ScheduledTaskRegistrar;
 import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
@@ -31,7 +33,7 @@ import org.springframework.util.StringValueResolver;
 import reactor.util.Loggers;
 
 /** The schedule of a {@link Locked#oncePerPeriod} method. Used only if {@code reactive-lock-recipes} is present. */
-public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner) {
+public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner, JobRetries retries) {
     private static final boolean HAS_GUARD = OptionalClasses.has("io.reactivelock.fencing.FencingGuard");
 
     /**
@@ -45,6 +47,7 @@ public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner) {
             LockRequest request,
             StringValueResolver values,
             CronZoneResolver zones,
+            Supplier<@Nullable ScheduledTaskRegistrar> registrar,
             RunningCalls calls,
             BooleanSupplier isClosing) {
         Set<Scheduled> triggers =
@@ -65,7 +68,11 @@ public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner) {
         }
         ScheduledJob schedule = ScheduledJob.annotated(locks, request, periods, host);
         String name = ClassUtils.getQualifiedMethodName(method);
-        return new PeriodicJob(method, trigger, new JobMethod(name, Loggers.getLogger(Locked.class), schedule, calls));
+        return new PeriodicJob(
+                method,
+                trigger,
+                new JobMethod(name, Loggers.getLogger(Locked.class), schedule, calls),
+                new JobRetries(method, trigger.scheduler(), registrar));
     }
 
     private static String instanceName(StringValueResolver values) {

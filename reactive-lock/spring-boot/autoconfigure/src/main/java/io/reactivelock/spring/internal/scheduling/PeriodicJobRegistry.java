@@ -33,6 +33,7 @@ public final class PeriodicJobRegistry extends GracefulLifecycle implements Sche
     private final CronZoneResolver zones;
     private final RunningCalls calls = new RunningCalls();
     private volatile Mono<Void> drained = Mono.empty();
+    private volatile @Nullable ScheduledTaskRegistrar tasks;
 
     private record Entry(PeriodicJob job, Class<?> beanClass, boolean catchesUp) {
         /** Two unrelated beans that inherit one method are different jobs. */
@@ -80,6 +81,7 @@ public final class PeriodicJobRegistry extends GracefulLifecycle implements Sche
                 request,
                 new EmbeddedValueResolver(beans),
                 zones,
+                () -> tasks,
                 calls,
                 this::isClosing);
         if (job == null) {
@@ -101,6 +103,7 @@ public final class PeriodicJobRegistry extends GracefulLifecycle implements Sche
     /** Spring calls this only if scheduling is enabled, so a test slice without scheduling runs no job. */
     @Override
     public void configureTasks(ScheduledTaskRegistrar registrar) {
+        tasks = registrar;
         zones.setRegistrar(registrar);
         byLockName.values().stream().filter(Entry::catchesUp).forEach(entry -> {
             for (String name : beans.getSingletonNames()) {
@@ -118,6 +121,7 @@ public final class PeriodicJobRegistry extends GracefulLifecycle implements Sche
     @Override
     protected void onClosing() {
         drained = calls.drain();
+        closeRetries();
     }
 
     /** Registers the jobs for monitoring even if scheduling is off, so that a job that never runs is reported. */
@@ -142,5 +146,10 @@ public final class PeriodicJobRegistry extends GracefulLifecycle implements Sche
     @Override
     public void destroy() {
         untilShutdown.dispose();
+        closeRetries(); // a failed startup publishes no close event
+    }
+
+    private void closeRetries() {
+        byLockName.values().forEach(entry -> entry.job().retries().close());
     }
 }
