@@ -196,6 +196,7 @@ public final class JobTrigger {
                 .flatMap(isTaken -> Mono.fromRunnable(isTaken ? () -> skip(ALREADY_RUN) : window::suspend));
     }
 
+    /** Throws the last failure if no time is left, because a late attempt could make the next period's trigger skip. */
     public void resume() {
         window.resume();
     }

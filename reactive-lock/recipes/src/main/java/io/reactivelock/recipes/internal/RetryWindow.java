@@ -8,6 +8,7 @@ import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import reactor.core.Exceptions;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
@@ -90,6 +91,10 @@ final class RetryWindow {
     void resume() {
         if (!reliesOnHold(job)) {
             startedNanos = nanos() - usedNanos;
+        }
+        Throwable last = failure;
+        if (last != null && !hasTimeFor(Duration.ZERO)) {
+            throw Exceptions.propagate(last);
         }
     }
 

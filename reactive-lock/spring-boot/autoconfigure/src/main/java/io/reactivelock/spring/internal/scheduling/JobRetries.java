@@ -3,12 +3,17 @@ package io.reactivelock.spring.internal.scheduling;
 import io.reactivelock.recipes.internal.JobTrigger;
 import java.lang.reflect.Method;
 import java.time.Instant;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.scheduling.config.ScheduledTask;
+import org.springframework.scheduling.config.ScheduledTaskHolder;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
+import org.springframework.scheduling.config.Task;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -23,13 +28,16 @@ import reactor.core.scheduler.Schedulers;
 public final class JobRetries {
     private static final ThreadLocal<Retry> RUNNING = new ThreadLocal<>();
 
+    private final BeanFactory beans;
     private final Method method;
     private final String qualifier;
     private final Supplier<@Nullable ScheduledTaskRegistrar> registrar;
     private final Disposable.Composite waiting = Disposables.composite();
 
     /** @param qualifier the {@code scheduler} attribute of the task, which may be empty */
-    JobRetries(Method method, String qualifier, Supplier<@Nullable ScheduledTaskRegistrar> registrar) {
+    JobRetries(
+            BeanFactory beans, Method method, String qualifier, Supplier<@Nullable ScheduledTaskRegistrar> registrar) {
+        this.beans = beans;
         this.method = method;
         this.qualifier = qualifier;
         this.registrar = registrar;
@@ -113,7 +121,7 @@ public final class JobRetries {
             }
             RUNNING.set(this);
             try {
-                super.run();
+                task().run();
             } finally {
                 RUNNING.remove();
                 if (!isResumed) {
@@ -134,12 +142,28 @@ public final class JobRetries {
             }
             isResumed = true;
             Throwable last = failure;
-            if (last != null) {
-                trigger.end(last).subscribe();
-                throw Exceptions.propagate(last);
+            try {
+                if (last != null) {
+                    throw Exceptions.propagate(last);
+                }
+                trigger.resume();
+                return trigger;
+            } catch (RuntimeException e) {
+                trigger.end(e).subscribe();
+                throw e;
             }
-            trigger.resume();
-            return trigger;
+        }
+
+        /** Prefers the registered task, whose last outcome Actuator reports. Spring exposes only its description. */
+        private Runnable task() {
+            List<Runnable> registered = beans.getBeanProvider(ScheduledTaskHolder.class).stream()
+                    .flatMap(holder -> holder.getScheduledTasks().stream())
+                    .map(ScheduledTask::getTask)
+                    .filter(task -> task.toString().equals(toString()))
+                    .map(Task::getRunnable)
+                    .distinct()
+                    .toList();
+            return registered.size() == 1 ? registered.get(0) : super::run;
         }
 
         private void abandon(Throwable reason) {

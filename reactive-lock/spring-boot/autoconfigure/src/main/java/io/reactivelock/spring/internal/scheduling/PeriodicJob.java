@@ -20,6 +20,8 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.config.ConfigurableBeanFactory;
+import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.core.annotation.AnnotatedElementUtils;
 import org.springframework.format.annotation.DurationFormat;
 import org.springframework.format.datetime.standard.DurationFormatterUtils;
@@ -43,13 +45,14 @@ public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner, Jo
      */
     static @Nullable PeriodicJob of(
             Method method,
-            LockClient locks,
+            ConfigurableBeanFactory beans,
             LockRequest request,
-            StringValueResolver values,
             CronZoneResolver zones,
             Supplier<@Nullable ScheduledTaskRegistrar> registrar,
             RunningCalls calls,
             BooleanSupplier isClosing) {
+        LockClient locks = beans.getBean(LockClient.class);
+        StringValueResolver values = new EmbeddedValueResolver(beans);
         Set<Scheduled> triggers =
                 AnnotatedElementUtils.getMergedRepeatableAnnotations(method, Scheduled.class, Schedules.class);
         if (triggers.size() != 1) {
@@ -72,7 +75,7 @@ public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner, Jo
                 method,
                 trigger,
                 new JobMethod(name, Loggers.getLogger(Locked.class), schedule, calls),
-                new JobRetries(method, trigger.scheduler(), registrar));
+                new JobRetries(beans, method, trigger.scheduler(), registrar));
     }
 
     private static String instanceName(StringValueResolver values) {

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.internal.scheduling;
 
-import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.shared.internal.RunningCalls;
 import io.reactivelock.spring.Locked;
@@ -14,7 +13,6 @@ import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
-import org.springframework.beans.factory.config.EmbeddedValueResolver;
 import org.springframework.core.annotation.MergedAnnotation;
 import org.springframework.scheduling.annotation.SchedulingConfigurer;
 import org.springframework.scheduling.config.ScheduledTaskRegistrar;
@@ -75,15 +73,8 @@ public final class PeriodicJobRegistry extends GracefulLifecycle implements Sche
         Assert.isTrue(
                 ClassUtils.isPresent("io.reactivelock.recipes.LockedJob", beans.getBeanClassLoader()),
                 "oncePerPeriod needs io.reactivelock:reactive-lock-recipes on the class path");
-        PeriodicJob job = PeriodicJob.of(
-                method,
-                beans.getBean(LockClient.class),
-                request,
-                new EmbeddedValueResolver(beans),
-                zones,
-                () -> tasks,
-                calls,
-                this::isClosing);
+        PeriodicJob job = PeriodicJob.of(method, beans, request, zones, () -> tasks, calls, this::isClosing);
+
         if (job == null) {
             return null;
         }

@@ -30,6 +30,7 @@ import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.scheduling.concurrent.ThreadPoolTaskScheduler;
 import org.springframework.scheduling.config.ScheduledTaskHolder;
+import org.springframework.scheduling.config.Task;
 import org.springframework.scheduling.support.NoOpTaskScheduler;
 import org.springframework.scheduling.support.ScheduledMethodRunnable;
 import reactor.core.publisher.Sinks;
@@ -97,16 +98,18 @@ class RescheduledJobTest {
             }
         });
         store.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.TRANSIENT));
-        Runnable task = beans.getBean(ScheduledTaskHolder.class)
+
+        assertThat(scheduler.submit(task(beans).getRunnable())).succeedsWithin(PATIENCE);
+        store.whenCalled(LockOperation.TRY_ACQUIRE, 3).block(PATIENCE);
+        assertThat(scheduler.submit(() -> "another task")).succeedsWithin(PATIENCE);
+    }
+
+    private static Task task(BeanFactory beans) {
+        return beans.getBean(ScheduledTaskHolder.class)
                 .getScheduledTasks()
                 .iterator()
                 .next()
-                .getTask()
-                .getRunnable();
-
-        assertThat(scheduler.submit(task)).succeedsWithin(PATIENCE);
-        store.whenCalled(LockOperation.TRY_ACQUIRE, 3).block(PATIENCE);
-        assertThat(scheduler.submit(() -> "another task")).succeedsWithin(PATIENCE);
+                .getTask();
     }
 
     private void assertOutcome(JobOutcome expected) {
@@ -126,12 +129,13 @@ class RescheduledJobTest {
     }
 
     @Test
-    void reportsAFinalFailureToTheErrorHandler() {
+    void reportsAFinalFailureToSpring() {
         application.run(context -> {
             triggerInOutage(context);
             store.always(LockOperation.TRY_ACQUIRE, LockFault.refuse(Kind.PERMANENT));
 
             assertThat(handled).succeedsWithin(PATIENCE).isInstanceOf(LockBackendException.class);
+            assertThat(task(context).getLastExecutionOutcome().throwable()).isSameAs(handled.join());
             assertOutcome(JobOutcome.MISSED);
         });
     }
