@@ -281,15 +281,25 @@ final class R2dbcCalls {
                 s -> s.call(c ->
                         segments(s.unwrapped().createStatement(s.sql(UPDATE)).execute())));
         if (isPostgres) {
-            addUnchecked(
-                    "COPY FROM",
-                    s -> s.call(c -> ((PostgresqlConnection) s.unwrapped())
-                            .copyIn(
-                                    s.sql("COPY item_# FROM STDIN (FORMAT csv)"),
-                                    Mono.fromSupplier(() -> Unpooled.copiedBuffer("21,21\n", UTF_8)))
-                            // the driver reports an error before the server is ready again
-                            .onErrorResume(e -> execute(s, "SELECT 1").then(Mono.error(e)))));
+            addUnchecked("COPY FROM", s -> s.call(c -> copyIn(s)));
         }
+    }
+
+    /**
+     * Tries a COPY without data first. If the server rejects the statement, the driver can release the data before it
+     * has sent it, which closes the connection.
+     */
+    private static Mono<Long> copyIn(R2dbcSide side) {
+        PostgresqlConnection connection = (PostgresqlConnection) side.unwrapped();
+        String sql = side.sql("COPY item_# FROM STDIN (FORMAT csv)");
+        return connection
+                .copyIn(sql)
+                .fromMany(Mono.empty())
+                .build()
+                .then(Mono.defer(
+                        () -> connection.copyIn(sql, Mono.fromSupplier(() -> Unpooled.copiedBuffer("21,21\n", UTF_8)))))
+                // the driver reports an error before the server is ready again
+                .onErrorResume(e -> execute(side, "SELECT 1").then(Mono.error(e)));
     }
 
     private void addUnchecked(String name, Action<R2dbcSide> action) {
