@@ -2,6 +2,9 @@ package io.reactivelock.dynamodb;
 
 import static io.reactivelock.Waiting.PATIENCE;
 
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.ChannelOption;
 import io.reactivelock.Holder;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.testservers.OptionalServer;
@@ -31,6 +34,12 @@ final class DynamoFixture {
     static final Duration LEASE = Duration.ofSeconds(30);
     static final String TABLE = "reactive-lock-tests";
 
+    /**
+     * Has no leak detection. The SDK can leak the reply to a cancelled request (aws/aws-sdk-java-v2#1267), and its API
+     * gives the backend no buffer to release.
+     */
+    private static final ByteBufAllocator UNTRACKED = new UnpooledByteBufAllocator(false, true);
+
     private DynamoFixture() {}
 
     /** Uses dummy credentials for an emulator, and this machine's credentials for a real server. */
@@ -50,6 +59,7 @@ final class DynamoFixture {
                 .region(Region.EU_CENTRAL_1)
                 .credentialsProvider(credentials)
                 .httpClientBuilder(NettyNioAsyncHttpClient.builder()
+                        .putChannelOption(ChannelOption.ALLOCATOR, UNTRACKED)
                         .maxConcurrency(connections)
                         .connectionTimeout(PATIENCE)
                         .readTimeout(PATIENCE)
