@@ -55,17 +55,18 @@ class RedisClusterDeathTest {
                     Stream.concat(namesOn(1).stream(), namesOn(2).stream()).toList(),
                     RedisClusterDeathTest::renewedRarely);
             Duration validity = doomed.get(0).remaining();
+            // The connection for renewals opens in the background. If the kill failed it, a retry would need more time.
+            time.advanceTimeBy(RENEWAL_INTERVAL);
+            awaitRenewal(doomed, validity);
+            awaitRenewal(others, validity);
 
             cluster.kill(0);
 
             // The client's time stands still in each round, so no timeout can free a renewal that waits for the dead.
-            Duration left = validity;
+            Duration left = doomed.get(0).remaining();
             for (; left.compareTo(RENEWAL_INTERVAL) > 0; left = left.minus(RENEWAL_INTERVAL)) {
                 time.advanceTimeBy(RENEWAL_INTERVAL);
-                waitUntil(
-                        "the others are renewed",
-                        () -> others.stream()
-                                .allMatch(lease -> lease.remaining().compareTo(validity.minus(RENEWAL_INTERVAL)) > 0));
+                awaitRenewal(others, validity);
             }
             time.advanceTimeBy(left.minusMillis(1));
             assertThat(doomed).allMatch(Lease::isValid);
@@ -130,6 +131,13 @@ class RedisClusterDeathTest {
             assertThat(next.token().value())
                     .isGreaterThan(held.get(other).token().value());
             running.dispose();
+        }
+    }
+
+    private static void awaitRenewal(List<Lease> leases, Duration validity) {
+        Duration unrenewed = validity.minus(RENEWAL_INTERVAL);
+        for (Lease lease : leases) {
+            waitUntil(lease.name() + " is renewed", () -> lease.remaining().compareTo(unrenewed) > 0);
         }
     }
 
