@@ -46,6 +46,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.test.publisher.TestPublisher;
+import reactor.test.publisher.TestPublisher.Violation;
 
 /** Locked and unlocked callers share an R2DBC pool of one connection, and abandon statements and transactions there. */
 @Tag("full")
@@ -178,6 +180,21 @@ class SharedPoolTest extends VirtualTimeFixture {
         open(pair);
 
         assertThat(bytesOfATransaction(unlocked)).isPositive().isEqualTo(bytesOfATransaction(pool.create()));
+    }
+
+    @Test
+    @DisplayName("G7: a connection returns to the pool if it arrives although its request was cancelled")
+    void releasesAConnectionThatArrivesAfterACancel() throws SQLException {
+        open(new Pair(Server.POSTGRESQL, "r2dbc-postgresql"));
+        Connection late = Patience.await("the only connection", pool.create());
+        TestPublisher<Connection> request = TestPublisher.createNoncompliant(Violation.DEFER_CANCELLATION);
+        Mono<Connection> acquisition = new UnlockedAcquisition(request, () -> R2dbcPool.runner(pool, OPTIONS));
+        acquisition.subscribe().dispose();
+
+        request.emit(late);
+
+        await("the next borrower", insert(unlocked));
+        assertThat(bookings()).containsExactly("1");
     }
 
     @Test

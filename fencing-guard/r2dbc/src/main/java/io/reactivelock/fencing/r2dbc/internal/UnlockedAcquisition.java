@@ -2,6 +2,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.sql.internal.drivers.PooledConnections;
 import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +48,7 @@ public final class UnlockedAcquisition extends Mono<Connection> {
         private @Nullable UnlockedConnection delivered;
         private boolean isCancelled;
 
-        /** Whether {@link #onNext} has dropped the connection, or has completed the subscriber. */
+        /** Whether {@link #onNext} has released the connection, or has completed the subscriber. */
         private boolean isDone;
 
         AcquisitionSubscriber(CoreSubscriber<? super Connection> actual) {
@@ -78,11 +79,10 @@ public final class UnlockedAcquisition extends Mono<Connection> {
             }
             isDone = true;
             UnlockedConnection unlocked = new UnlockedConnection(connection, runner);
-            synchronized (this) {
-                if (isCancelled) {
-                    return; // the pool takes the connection back
-                }
-                delivered = unlocked;
+            if (!accept(unlocked)) {
+                // Reactor's flatMap can lose a cancellation on its way to the pool, which ignores a second release.
+                PooledConnections.release(connection, false, runner.get().timeouts(), currentContext(), () -> {});
+                return;
             }
             deliveringThread = Thread.currentThread();
             try {
@@ -91,6 +91,13 @@ public final class UnlockedAcquisition extends Mono<Connection> {
             } finally {
                 deliveringThread = null;
             }
+        }
+
+        private synchronized boolean accept(UnlockedConnection connection) {
+            if (!isCancelled) {
+                delivered = connection;
+            }
+            return !isCancelled;
         }
 
         @Override
