@@ -4,7 +4,9 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.shared.internal.KnownTokens;
+import io.reactivelock.shared.internal.KnownTurns;
 import java.util.Collections;
+import java.util.List;
 import java.util.Set;
 import java.util.WeakHashMap;
 import org.jspecify.annotations.Nullable;
@@ -25,6 +27,7 @@ import reactor.util.context.ContextView;
  * a guard has fenced it       other fenced R2DBC pools advance and check it      the lease is not a fenced one
  * it has advanced in a table  a JDBC connection there skips the advance          the connection advances
  * it has advanced anywhere    a JDBC connection first asks if its fence has it   the connection advances
+ * its only write has ended    a task that outlives the lease does not check it   the first row applies
  * </pre>
  *
  * @param <G> the type of the guards of this database
@@ -36,6 +39,9 @@ public final class AdvanceRegistry<G> {
 
     /** The fact that the token's lease reports an advance in one of the pools. */
     private static final Object WITH_GRANT = new Object();
+
+    /** The fact that the lease was taken for a single write, which has committed. */
+    private static final Object FINISHED = new Object();
 
     /** The fact that a guard has fenced the token. It keeps the guard reachable, which the application may drop. */
     private record Fenced(AdvanceRegistry<?> database, Object guard, FencingGuardOptions options) {}
@@ -65,11 +71,28 @@ public final class AdvanceRegistry<G> {
         }
     }
 
+    /** Records that a lease's only write has committed. A nested call has no effect, because its lease continues. */
+    public static void noteFinished(FencingToken token) {
+        if (KnownTurns.of(token) == null) {
+            KnownTokens.addFact(token, FINISHED);
+        }
+    }
+
+    /** Returns whether other writes in this database must check the token if their Context has its lease. */
+    boolean needsCheck(FencingToken token) {
+        List<Object> facts = KnownTokens.factsOf(token);
+        return guardIn(facts) != null && !facts.contains(FINISHED);
+    }
+
     /** Returns the guard that has fenced a token in this database, or null if none has. */
-    @SuppressWarnings("unchecked") // only noteFenced of this instance adds a guard for it
     @Nullable
     G guardOf(FencingToken token) {
-        for (Object fact : KnownTokens.factsOf(token)) {
+        return guardIn(KnownTokens.factsOf(token));
+    }
+
+    @SuppressWarnings("unchecked") // only noteFenced of this instance adds a guard for it
+    private @Nullable G guardIn(List<Object> facts) {
+        for (Object fact : facts) {
             if (fact instanceof Fenced fenced && fenced.database() == this) {
                 return (G) fenced.guard();
             }

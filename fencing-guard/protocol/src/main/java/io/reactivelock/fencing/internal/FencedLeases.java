@@ -102,7 +102,7 @@ public final class FencedLeases<C> {
         context.forEach((key, value) -> {
             if (value instanceof Lease lease) {
                 String name = lease.token().lock();
-                if (name != null && !name.equals(except) && has(lease.token())) {
+                if (name != null && !name.equals(except) && advances.needsCheck(lease.token())) {
                     tokens.put(name, lease.token());
                 }
             }

@@ -8,6 +8,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.LeaseLookup;
@@ -242,7 +243,7 @@ public final class MutinyFencingGuard {
      * resource. This call has the effect of {@code write} inside {@code withLock}, and the errors of both.
      *
      * <p>Read inside the work, through its connection. The work runs at most once. The advance commits before the work,
-     * so that nested writes under other locks can check this lease too.
+     * so that nested writes under other locks can check this lease too. Those that begin after the commit do not.
      *
      * @param locks the client that acquires the lock
      * @param request the lock request
@@ -257,12 +258,13 @@ public final class MutinyFencingGuard {
                 locks,
                 request,
                 lease -> this.<T>writeOnHandle(
-                        lease.name(),
-                        lease.token(),
-                        null,
-                        handle -> lease.isValid()
-                                ? statements.apply(handle)
-                                : Uni.createFrom().<T>nullItem()));
+                                lease.name(),
+                                lease.token(),
+                                null,
+                                handle -> lease.isValid()
+                                        ? statements.apply(handle)
+                                        : Uni.createFrom().<T>nullItem())
+                        .invoke(() -> AdvanceRegistry.noteFinished(lease.token())));
     }
 
     /**

@@ -396,6 +396,29 @@ abstract class MutinyGuardContract {
     }
 
     @Test
+    void aTaskThatOutlivesLockAndWriteDoesNotCheckItsLease() { // E23
+        var ofWork = await(shop.guard.lockAndWrite(
+                locks, otherRequest, connection -> Uni.createFrom().context(Uni.createFrom()::item)));
+        await(shop.guard.lockAndWrite(locks, otherRequest, connection -> sell(connection, otherSku)));
+
+        shop.guard.lockAndWrite(locks, request, this::sell).awaitUsing(ofWork).atMost(PATIENCE);
+
+        assertThat(MutinyLease.current(ofWork, otherRequest.name())).isPresent();
+        assertThat(sold()).isOne();
+    }
+
+    @Test
+    void aLeaseIsStillCheckedAfterANestedLockAndWrite() { // E23
+        Uni<Object> sale = locked(outer -> shop.guard
+                .lockAndWrite(locks, request.reentrant(), this::sell)
+                .chain(() -> shop.guard.advance(outer.name(), later(outer)))
+                .chain(() -> shop.guard.lockAndWrite(locks, otherRequest, connection -> sell(connection, otherSku))));
+
+        assertThatThrownBy(() -> await(sale)).isInstanceOf(StaleTokenException.class);
+        assertThat(List.of(sold(), sold(otherSku))).containsExactly(1L, 0L);
+    }
+
+    @Test
     void theWritesOfTwoLeasesDoNotWaitForEachOther() { // E23
         await(lockedTwice((outer, inner) -> shop.guard.write(
                 inner, first -> sell(first).chain(() -> shop.guard.write(outer, second -> sell(second, otherSku))))));
