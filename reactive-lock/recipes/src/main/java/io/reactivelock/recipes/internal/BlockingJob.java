@@ -33,8 +33,12 @@ public record BlockingJob<E extends Throwable>(
     public interface Fence {
         Mono<Void> advance(Lease lease);
 
-        /** Makes the lease's work wait before it uses the database, until the result is disposed. */
-        default Disposable delayUse(Lease lease, Mono<Void> wait) {
+        /**
+         * Lets the lease's work repeat one failed request for a connection, until the result is disposed.
+         *
+         * @param recovery waits for the database, and emits whether it is back
+         */
+        default Disposable retryCheckout(Lease lease, Mono<Boolean> recovery) {
             return Disposables.disposed();
         }
     }
@@ -119,14 +123,14 @@ public record BlockingJob<E extends Throwable>(
                 .orElseThrow()) {
             return Optional.empty();
         }
-        Optional<Disposable> delay = trigger.pendingAdvance().map(wait -> fence.delayUse(lease, wait));
+        Optional<Disposable> retry = trigger.pendingAdvance().map(recovery -> fence.retryCheckout(lease, recovery));
         try {
             return work.run();
         } catch (Throwable e) {
             job.warnOfUnfinishedRun(e);
             throw e;
         } finally {
-            delay.ifPresent(Disposable::dispose);
+            retry.ifPresent(Disposable::dispose);
         }
     }
 }

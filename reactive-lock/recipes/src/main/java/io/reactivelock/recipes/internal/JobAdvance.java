@@ -4,23 +4,28 @@ import static io.reactivelock.recipes.internal.ScheduledJob.LOG;
 
 import io.reactivelock.Lease;
 import io.reactivelock.shared.internal.RefusedGrantException;
+import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.util.retry.Retry;
 
 /**
  * Advances the fence of a job that would leave this to its first statement. One attempt precedes the period's record, so
- * that a rejected token can still be replaced. Retries begin only when the work needs the database. (I14)
+ * that a rejected token can still be replaced. Retries begin only when the work gets no connection, and the time
+ * that it has waited for its pool counts against them. (I14)
  */
 final class JobAdvance {
     private static final Duration FIRST_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration PAUSE = Duration.ofSeconds(1);
 
     private final ScheduledJob job;
     private final RetryWindow window;
-    private volatile @Nullable Mono<Void> pending;
+    private volatile @Nullable Mono<Boolean> pending;
 
     JobAdvance(ScheduledJob job, RetryWindow window) {
         this.job = job;
@@ -30,37 +35,43 @@ final class JobAdvance {
     /** The work may not need the database, so only a rejected token fails the claim. */
     Mono<Void> tryOnce(Lease lease, Mono<Void> advance) {
         pending = null;
-        if (databaseWait().compareTo(FIRST_TIMEOUT) < 0) {
+        Duration limit = databaseWait();
+        if (limit.compareTo(FIRST_TIMEOUT) < 0) {
             return Mono.empty(); // the period or the maximum hold time is too short
         }
+        long start = window.nanos();
         return advance.timeout(FIRST_TIMEOUT, job.clock)
                 .onErrorResume(e -> !(e instanceof RefusedGrantException), e -> {
                     LOG.debug(job + " leaves the advance of its fence to its first use of the database", e);
-                    pending = Mono.defer(() -> awaitDatabase(lease, advance)).cache();
+                    pending = Mono.defer(() -> retry(lease, advance, limit.minusNanos(window.nanos() - start)));
                     return Mono.empty();
                 });
     }
 
-    Optional<Mono<Void>> pending() {
+    Optional<Mono<Boolean>> pending() {
         return Optional.ofNullable(pending);
     }
 
-    private Mono<Void> awaitDatabase(Lease lease, Mono<Void> advance) {
-        Duration limit = databaseWait();
-        if (limit.toSeconds() < 1) {
-            return Mono.empty(); // such a limit could cancel a healthy call
-        }
+    private Mono<Boolean> retry(Lease lease, Mono<Void> advance, Duration limit) {
         BooleanSupplier isClosing = job.host.isClosing();
-        Mono<Long> closing = Mono.delay(Duration.ofSeconds(1), job.clock)
+        if (limit.compareTo(PAUSE) < 0 || isClosing.getAsBoolean()) {
+            return Mono.just(false);
+        }
+        LOG.warn(job + " got no connection, and waits for its database for up to "
+                + Texts.duration(limit.truncatedTo(ChronoUnit.MILLIS)));
+        Mono<Long> closing = Mono.delay(PAUSE, job.clock)
                 .repeat(() -> !isClosing.getAsBoolean())
                 .last();
-        return window.retry(() -> lease.failIfLost().then(advance))
+        return lease.failIfLost()
+                .then(advance)
+                .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, PAUSE)
+                        .scheduler(job.clock)
+                        .filter(window::isTransient))
+                .thenReturn(true)
                 .timeout(closing, Mono.error(() -> new CancellationException("the application is shutting down")))
                 .timeout(limit, job.clock)
-                .onErrorResume(e -> {
-                    LOG.warn(job + " could not advance its fence, and leaves that to its first statement: " + e);
-                    return Mono.empty();
-                });
+                .doOnError(e -> LOG.warn(job + " has stopped waiting for its database: " + e))
+                .onErrorReturn(false);
     }
 
     /** Half of the time for retries, or a tenth of the maximum hold time, which leaves the rest to the work. */

@@ -112,8 +112,8 @@ public final class JobTrigger {
                 });
     }
 
-    /** Returns the retries of a failed advance, which the work awaits before it uses the database. They never fail. */
-    public Optional<Mono<Void>> pendingAdvance() {
+    /** Returns the retries of a failed advance, which emit whether the database is back. They never fail. */
+    public Optional<Mono<Boolean>> pendingAdvance() {
         return fence.pending();
     }
 

@@ -68,7 +68,7 @@ final class RetryWindow {
         return true;
     }
 
-    private boolean isTransient(Throwable error) {
+    boolean isTransient(Throwable error) {
         return Notes.isTransient(error) || job.host.isTransient().test(error);
     }
 
@@ -138,7 +138,7 @@ final class RetryWindow {
         return remaining().compareTo(needed) > 0 && !job.host.isClosing().getAsBoolean();
     }
 
-    private long nanos() {
+    long nanos() {
         return job.clock.now(TimeUnit.NANOSECONDS);
     }
 

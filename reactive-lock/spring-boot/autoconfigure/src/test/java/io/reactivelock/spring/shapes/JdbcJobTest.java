@@ -78,7 +78,7 @@ class JdbcJobTest {
     }
 
     @Test
-    @DisplayName("I14: waits for its database before it borrows a connection")
+    @DisplayName("I14: waits for its database if it gets no connection")
     void survivesAnOutageOfItsDatabase() {
         startWithRefusingPool();
         refusals.set(3);

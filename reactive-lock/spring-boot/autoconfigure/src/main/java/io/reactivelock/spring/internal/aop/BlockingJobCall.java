@@ -40,15 +40,15 @@ record BlockingJobCall(BlockingLockExecutor executor, LockRequest request) imple
     }
 
     @Override
-    public Disposable delayUse(Lease lease, Mono<Void> wait) {
+    public Disposable retryCheckout(Lease lease, Mono<Boolean> recovery) {
         FencingGuard guard =
                 BlockingCalls.awaitUninterruptibly(executor.guard()).orElse(null);
         FencedPools pools = executor.pools();
-        Disposable.Composite delays = Disposables.composite();
+        Disposable.Composite retries = Disposables.composite();
         if (guard != null && pools != null) {
             AdvancingClients.fencesOf(guard, pools)
-                    .forEach(fence -> delays.add(fence.delayCheckouts(lease.token(), wait)));
+                    .forEach(fence -> retries.add(fence.retryCheckout(lease.token(), recovery)));
         }
-        return delays;
+        return retries;
     }
 }

@@ -35,7 +35,7 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
     final DataSource source;
     final FencedPools pools;
     private final Supplier<JdbcFencingGuard> guard;
-    private final Map<FencingToken, Mono<Void>> delays = new ConcurrentHashMap<>();
+    private final Map<FencingToken, Mono<Boolean>> recoveries = new ConcurrentHashMap<>();
 
     JdbcPoolFence(String name, DataSource source, FencedPools pools, Supplier<FencingGuardOptions> options) {
         super(name, KnownPools.hasSingleAddress(source));
@@ -50,19 +50,29 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
      * @param credentials the arguments of that call: none, or a user name and password
      */
     final Connection getConnection(@Nullable Object[] credentials) throws SQLException {
-        if (!delays.isEmpty()) {
+        try {
+            return tryCheckout(credentials);
+        } catch (SQLException e) {
             for (BoundLease bound : ThreadLeases.fencedBy(source)) {
-                await(delays.getOrDefault(bound.lease().token(), Mono.empty()));
+                Mono<Boolean> recovery = recoveries.remove(bound.lease().token());
+                if (recovery != null
+                        && BlockingCalls.awaitUninterruptibly(recovery).orElseThrow()) {
+                    return tryCheckout(credentials);
+                }
             }
+            throw e;
         }
+    }
+
+    private Connection tryCheckout(@Nullable Object[] credentials) throws SQLException {
         WrappedBorrow.linkPool(source);
         return WrappedBorrow.handOut(state() == PoolState.EXCLUDED ? borrow(credentials) : checkOut(credentials));
     }
 
     @Override
-    public final Disposable delayCheckouts(FencingToken token, Mono<Void> wait) {
-        delays.put(token, wait);
-        return () -> delays.remove(token);
+    public final Disposable retryCheckout(FencingToken token, Mono<Boolean> recovery) {
+        recoveries.put(token, recovery);
+        return () -> recoveries.remove(token);
     }
 
     /** Borrows a connection, and fences it if its database has the guard's schema. */

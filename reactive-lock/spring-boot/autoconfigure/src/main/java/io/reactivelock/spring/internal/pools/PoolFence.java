@@ -87,8 +87,12 @@ public abstract class PoolFence {
 
     public abstract Mono<Void> enforce(String table, String resource);
 
-    /** Makes a token's holder wait before it borrows a JDBC connection, until the result is disposed. (I14) */
-    public Disposable delayCheckouts(FencingToken token, Mono<Void> wait) {
+    /**
+     * Repeats one failed JDBC checkout of a token's holder, until the result is disposed. (I14)
+     *
+     * @param recovery waits for the database, and emits whether it is back
+     */
+    public Disposable retryCheckout(FencingToken token, Mono<Boolean> recovery) {
         return Disposables.disposed();
     }
 
