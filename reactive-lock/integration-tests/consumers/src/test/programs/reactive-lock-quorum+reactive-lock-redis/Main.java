@@ -13,6 +13,7 @@ class Main {
                 RedisLockBackend.create(uri).keyPrefix("b"),
                 RedisLockBackend.create(uri).keyPrefix("c"));
         LockClient locks = LockClient.create(members);
+        locks.connect().block(); // a cold JVM can take longer than a request may
         String done = locks.withLock(LockRequest.of("item:42"), lease -> Mono.just("held " + lease.name()))
                 .block();
         System.out.println(done);

@@ -3,11 +3,13 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
+import java.time.Duration;
 import reactor.core.publisher.Mono;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
-        PostgresLockBackend backend = PostgresLockBackend.create(ConnectionFactories.get(System.getenv("POSTGRESQL")));
+        PostgresLockBackend backend = PostgresLockBackend.create(ConnectionFactories.get(System.getenv("POSTGRESQL")))
+                .replyTimeout(Duration.ofMinutes(2));
         backend.createSchema().then(backend.ping()).block();
         LockClient locks = LockClient.create(RedisLockBackend.create(System.getenv("REDIS")));
         locks.connect().block(); // a cold JVM can take longer than a request may

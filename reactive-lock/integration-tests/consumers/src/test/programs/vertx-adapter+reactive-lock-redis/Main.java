@@ -3,12 +3,14 @@ import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.vertx.VertxLockClient;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
+import java.time.Duration;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
+        LockRequest request = LockRequest.of("item:42").waitTime(Duration.ofMinutes(2)); // includes connecting
         Vertx vertx = Vertx.vertx();
         VertxLockClient locks = VertxLockClient.create(vertx, RedisLockBackend.create(System.getenv("REDIS")));
-        locks.withLock(LockRequest.of("item:42"), lease -> Future.succeededFuture("held " + lease.name()))
+        locks.withLock(request, lease -> Future.succeededFuture("held " + lease.name()))
                 .onSuccess(System.out::println)
                         .toCompletionStage()
                 .toCompletableFuture()

@@ -7,9 +7,11 @@ import io.vertx.pgclient.PgBuilder;
 import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.Tuple;
+import java.time.Duration;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
+        LockRequest request = LockRequest.of("item:42").waitTime(Duration.ofMinutes(2)); // includes connecting
         Vertx vertx = Vertx.vertx();
         Pool pool = PgBuilder.pool()
                 .connectingTo(PgConnectOptions.fromUri(System.getenv("POSTGRESQL").substring("r2dbc:".length())))
@@ -19,7 +21,7 @@ class Main {
         VertxFencingGuard guard = VertxFencingGuard.create(pool);
         guard.createSchema()
                 .compose(done -> pool.query("CREATE TABLE vertx_stock AS SELECT 42 AS item, 7 AS units").execute())
-                .compose(done -> guard.withLock(locks, LockRequest.of("item:42"), lease -> guard.update(
+                .compose(done -> guard.withLock(locks, request, lease -> guard.update(
                         lease.name(), lease.token(), "UPDATE vertx_stock SET units = units - 1 WHERE item = $1", Tuple.of(42))))
                 .onSuccess(rows -> System.out.println("held item:42, sold " + rows))
                         .toCompletionStage()
