@@ -55,12 +55,21 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
         } catch (SQLException e) {
             for (BoundLease bound : ThreadLeases.fencedBy(source)) {
                 Mono<Boolean> recovery = recoveries.remove(bound.lease().token());
-                if (recovery != null
-                        && BlockingCalls.awaitUninterruptibly(recovery).orElseThrow()) {
+                if (recovery != null && awaitRecovery(recovery)) {
                     return tryCheckout(credentials);
                 }
             }
             throw e;
+        }
+    }
+
+    /** An interrupt ends the wait, as it ends the pool's own, and the thread stays interrupted. */
+    private static boolean awaitRecovery(Mono<Boolean> recovery) {
+        try {
+            return BlockingCalls.await(recovery).orElseThrow();
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            return false;
         }
     }
 
