@@ -2,6 +2,7 @@ package io.reactivelock.spring.shapes;
 
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
@@ -33,6 +34,7 @@ class JdbcJobTest {
     private final Site main = Site.shared("main");
     private final String sku = Site.newSku();
     private final AtomicInteger refusals = new AtomicInteger();
+    private volatile Runnable onRefusal = () -> {};
 
     static class Report {
         @Scheduled(cron = "0 0 0 29 2 *")
@@ -54,6 +56,7 @@ class JdbcJobTest {
             @Override
             public Connection getConnection() throws SQLException {
                 if (refusals.getAndDecrement() > 0) {
+                    onRefusal.run();
                     throw new SQLException("connection refused", "08001");
                 }
                 return super.getConnection();
@@ -86,6 +89,26 @@ class JdbcJobTest {
         shop.context().getBean(Report.class).write(shop.sale("plain", sku));
 
         assertThat(main.sold("plain", sku)).isOne();
+    }
+
+    @Test
+    @DisplayName("I14: does not wait for its database after an interrupt")
+    void failsIfItIsInterruptedInThePool() {
+        startWithRefusingPool();
+        Thread caller = Thread.currentThread();
+        onRefusal = () -> {
+            if (refusals.get() == 1) { // the first refusal was for the advance
+                caller.interrupt();
+            }
+        };
+        refusals.set(3);
+
+        Throwable failure =
+                catchThrowable(() -> shop.context().getBean(Report.class).write(shop.sale("plain", sku)));
+
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(failure).hasRootCauseMessage("connection refused");
+        assertThat(refusals).as("the outage still lasts").hasPositiveValue();
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.reactivelock.spring.internal.scheduling;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockBackendException;
@@ -19,6 +20,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import org.aopalliance.intercept.MethodInterceptor;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -154,6 +157,30 @@ class RescheduledJobTest {
     void isMissedOnceAtShutdown() {
         application.run(this::triggerInOutage);
 
+        assertMissedOnce();
+    }
+
+    @Test
+    void isMissedOnceIfTheSchedulerDropsItAtShutdown() {
+        application.run(context -> {
+            triggerInOutage(context);
+            ScheduledThreadPoolExecutor executor = scheduler.getScheduledThreadPoolExecutor();
+            CompletableFuture<Boolean> occupied = new CompletableFuture<>();
+            Future<?> otherTask = executor.submit(() -> {
+                occupied.complete(true);
+                return new CompletableFuture<>().get();
+            });
+            assertThat(occupied).succeedsWithin(PATIENCE);
+            polling().until(() -> executor.getQueue().size() == 2); // the cron task and the retry
+
+            executor.shutdownNow();
+            assertThat(otherTask).failsWithin(PATIENCE);
+        });
+
+        assertMissedOnce();
+    }
+
+    private void assertMissedOnce() {
         assertOutcome(JobOutcome.MISSED);
         outcomes.tryEmitComplete().orThrow();
         assertThat(outcomes.asFlux().count().block(PATIENCE)).isOne();
