@@ -31,7 +31,7 @@ class PagesTest {
     @BeforeAll
     static void resolve() throws IOException, MavenInvocationException {
         UserProjects.write(VERTX, Page.read("docs/vertx.md").block("xml", "vertx-adapter-pg-guard"));
-        UserProjects.write(MUTINY, Page.read("docs/quarkus.md").block("xml", "netty-bom"));
+        UserProjects.write(MUTINY, Page.read("docs/mutiny.md").block("xml", "netty-bom"));
         UserProjects.write(KOTLIN, Page.read("docs/locks.md").block("xml", "reactive-lock-kotlin"));
         UserProjects.writePomWithoutBom(RELOCATED, "vertx-adapter-mutiny", "reactive-lock-redis");
         for (SpringProject project : SpringProject.ALL) {
@@ -61,7 +61,7 @@ class PagesTest {
     @Test
     @DisplayName("runs with Vert.x and Mutiny")
     void runsWithMutiny() throws Exception {
-        assertThat(runShop("docs/quarkus.md", MUTINY)).contains("Sold: 1\n");
+        assertThat(runShop("docs/mutiny.md", MUTINY)).contains("Sold: 1\n");
     }
 
     private static String runShop(String page, String project) throws Exception {

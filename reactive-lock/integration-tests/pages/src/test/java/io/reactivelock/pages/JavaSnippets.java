@@ -8,12 +8,16 @@ import java.net.URI;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -26,12 +30,14 @@ import javax.tools.StandardJavaFileManager;
 import javax.tools.ToolProvider;
 
 /**
- * Compiles all snippets in memory. The snippets of a page share a package. The parser decides whether a snippet is
- * a file, a method body or a class body. A body inherits the page's preamble.
+ * Compiles all snippets in memory. The parser decides whether a snippet is a file, a method body or a class body. A
+ * body inherits the page's preamble. The snippets of a page share a package, but a file that repeats a public class
+ * begins another program, whose files get their own package.
  */
 final class JavaSnippets {
     private static final JavaCompiler JAVAC = Objects.requireNonNull(ToolProvider.getSystemJavaCompiler());
     private static final Pattern IMPORT = Pattern.compile("(?m)^import [^;]+;$");
+    private static final Pattern PUBLIC_CLASS = Pattern.compile("(?m)^public class (\\w+)");
     private static final List<String> OPTIONS = List.of("-proc:none", "-implicit:none", "--should-stop=ifError=FLOW");
 
     /** The forms in the order of their trial. Each prefix takes one line. */
@@ -48,9 +54,10 @@ final class JavaSnippets {
             this.end = end;
         }
 
-        String around(Snippet snippet, String imports) {
-            return "package " + packageOf(snippet.page()) + "; " + imports + begin.formatted("Line" + snippet.line())
-                    + '\n' + snippet.code() + end;
+        String around(Snippet snippet, String program, String imports) {
+            String name = packageOf(this == FILE ? program : snippet.page());
+            return "package " + name + "; " + imports + begin.formatted("Line" + snippet.line()) + '\n' + snippet.code()
+                    + end;
         }
     }
 
@@ -70,7 +77,14 @@ final class JavaSnippets {
         try (StandardJavaFileManager files = JAVAC.getStandardFileManager(null, Locale.ROOT, null)) {
             List<String> problems = new ArrayList<>();
             Map<String, Source> sources = new LinkedHashMap<>();
+            Map<String, String> programByPage = new HashMap<>();
+            Set<String> publicClasses = new HashSet<>();
             for (Snippet snippet : snippets) {
+                Matcher declared = PUBLIC_CLASS.matcher(snippet.code());
+                if (declared.find() && !publicClasses.add(snippet.page() + ':' + declared.group(1))) {
+                    programByPage.put(snippet.page(), snippet.place());
+                }
+                String program = programByPage.getOrDefault(snippet.page(), snippet.page());
                 String preamble = Pages.preamble(snippet.page(), "java");
                 sources.computeIfAbsent(snippet.page(), page -> Source.preamble(page, preamble));
                 String imports = IMPORT.matcher(preamble)
@@ -79,7 +93,7 @@ final class JavaSnippets {
                         .collect(Collectors.joining(" ", "", " "));
                 List<List<String>> refusals = new ArrayList<>();
                 for (Shape shape : Shape.values()) {
-                    Source source = new Source(snippet, 1, shape.around(snippet, imports));
+                    Source source = new Source(snippet, 1, shape.around(snippet, program, imports));
                     List<String> refusal = parse(files, source);
                     if (refusal.isEmpty()) {
                         sources.put(snippet.place(), source);

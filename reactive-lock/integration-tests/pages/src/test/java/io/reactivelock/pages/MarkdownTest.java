@@ -17,9 +17,10 @@ class MarkdownTest {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?ms)^ *```.*?^ *```$");
     private static final Pattern RELATIVE_LINK = Pattern.compile("]\\((?!https?:)([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
+    private static final Pattern EXPLICIT_ANCHOR = Pattern.compile("<a id=\"([\\w-]+)\">");
     private static final Pattern PAGE_IN_CODE = Pattern.compile("docs/[\\w/-]+\\.md(?:#[\\w-]+)?");
 
-    /** The addresses in the messages, HTTP headers and Javadoc of released jars. Never remove one. */
+    /** The addresses in released jars, and those of released sections that have moved. Never remove one. */
     private static final List<String> RELEASED_ADDRESSES = List.of(
             "docs/fence-operations.md",
             "docs/fencing-mysql.md",
@@ -28,6 +29,8 @@ class MarkdownTest {
             "docs/idempotency-vertx.md",
             "docs/idempotency.md#responses",
             "docs/quarkus.md",
+            "docs/quarkus.md#mutiny-without-quarkus",
+            "docs/quarkus.md#with-quarkus",
             "docs/rlock.md",
             "docs/spec.md",
             "docs/stores/README.md",
@@ -102,14 +105,16 @@ class MarkdownTest {
         return Files.exists(target) && (parts.length == 1 || anchors(target).anyMatch(parts[1]::equals));
     }
 
-    /** Follows GitHub's rule for the anchors of headings. */
+    /** Returns the explicit anchors, and those of the headings by GitHub's rule. */
     private static Stream<String> anchors(Path page) {
-        return HEADING.matcher(prose(page))
+        Stream<String> explicit = EXPLICIT_ANCHOR.matcher(prose(page)).results().map(match -> match.group(1));
+        Stream<String> headings = HEADING.matcher(prose(page))
                 .results()
                 .map(match -> match.group(1)
                         .toLowerCase(Locale.ROOT)
                         .replaceAll("[^\\w -]", "")
                         .replace(' ', '-'));
+        return Stream.concat(explicit, headings);
     }
 
     private static String prose(Path page) {

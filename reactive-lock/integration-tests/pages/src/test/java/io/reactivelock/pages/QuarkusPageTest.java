@@ -6,56 +6,54 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Set;
-import java.util.regex.MatchResult;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Compares the page with the applications that {@code .ci/quarkus} tests. */
 @DisplayName("The page about Quarkus")
 class QuarkusPageTest {
     private static final String PAGE = "docs/quarkus.md";
-    private static final Path APPLICATION = Pages.ROOT.resolve("reactive-lock/integration-tests/quarkus");
-    private static final Pattern DEPENDENCY = Pattern.compile("<dependency>.*?</dependency>", Pattern.DOTALL);
+    private static final Path APPLICATIONS = Pages.ROOT.resolve("reactive-lock/integration-tests/quarkus");
 
-    @Test
-    @DisplayName("shows the code, the settings and the dependencies of the application that is tested")
-    void showsTheApplication() throws IOException {
-        List<String> lines = Files.readAllLines(Pages.ROOT.resolve(PAGE));
-        List<Snippet> snippets = Pages.ofMarkdown(PAGE, lines.subList(0, lines.indexOf("### Hibernate ORM")));
-        String files = bare(files("reactive") + files("orm"));
-        String pom = bare(Files.readString(APPLICATION.resolve("pom.xml"))
-                + Files.readString(APPLICATION.resolve("reactive/pom.xml")));
+    @ParameterizedTest
+    @CsvSource({"orm, Hibernate ORM", "reactive, Hibernate Reactive"})
+    @DisplayName("shows the code, all settings and the dependency of the application that is tested")
+    void showsTheApplication(String application, String heading) throws IOException {
+        List<Snippet> snippets =
+                Stream.of("Set up", heading).flatMap(QuarkusPageTest::section).toList();
+        Path folder = APPLICATIONS.resolve(application);
 
-        String resolved = Pattern.compile("\\$\\{([^}]+)}").matcher(pom).replaceAll(use -> property(pom, use.group(1)));
-
-        assertThat(snippets).extracting(Snippet::language).contains("java", "properties", "xml");
-        for (Snippet snippet : snippets) {
-            if (snippet.language().equals("xml")) {
-                assertThat(DEPENDENCY.matcher(bare(snippet.code())).results().map(MatchResult::group))
-                        .isNotEmpty()
-                        .allSatisfy(dependency -> assertThat(resolved).contains(dependency));
-            } else if (Set.of("java", "properties").contains(snippet.language())) {
-                assertThat(files).as(snippet.place()).contains(bare(snippet.code()));
-            }
+        assertThat(code(snippets, "xml"))
+                .singleElement()
+                .satisfies(dependency ->
+                        assertThat(bare(Pages.read(folder.resolve("pom.xml")))).contains(dependency));
+        assertThat(String.join("", code(snippets, "properties")))
+                .isEqualTo(bare(Pages.read(folder.resolve("src/main/resources/application.properties"))));
+        try (Stream<Path> files = Files.list(folder.resolve("src/main/java/shop"))) {
+            assertThat(code(snippets, "java"))
+                    .hasSize(2)
+                    .isSubsetOf(files.map(file -> bare(Pages.read(file).replace("package shop;", "")))
+                            .toList());
         }
     }
 
-    private static String files(String application) throws IOException {
-        try (Stream<Path> files = Files.walk(APPLICATION.resolve(application + "/src/main"))) {
-            return files.filter(Files::isRegularFile).map(Pages::read).collect(Collectors.joining("\n"));
-        }
+    private static Stream<Snippet> section(String heading) {
+        List<String> lines = Pages.read(Pages.ROOT.resolve(PAGE))
+                .lines()
+                .dropWhile(line -> !line.equals("## " + heading))
+                .skip(1)
+                .takeWhile(line -> !line.startsWith("## "))
+                .toList();
+        return Pages.ofMarkdown(PAGE, lines).stream();
     }
 
-    /** Returns the first definition of a property, or an empty string for one of Maven's own. */
-    private static String property(String pom, String name) {
-        Matcher definition =
-                Pattern.compile("<" + Pattern.quote(name) + ">([^<]*)").matcher(pom);
-        return definition.find() ? definition.group(1) : "";
+    private static List<String> code(List<Snippet> snippets, String language) {
+        return snippets.stream()
+                .filter(snippet -> snippet.language().equals(language))
+                .map(snippet -> bare(snippet.code()))
+                .toList();
     }
 
     /** Removes comments and white space. */
