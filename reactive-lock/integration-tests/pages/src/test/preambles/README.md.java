@@ -17,12 +17,12 @@ import jakarta.enterprise.context.ApplicationScoped;
 import org.springframework.data.annotation.Id;
 import org.springframework.data.r2dbc.repository.R2dbcRepository;
 import org.springframework.data.relational.core.mapping.Table;
-import org.springframework.stereotype.Service;
 import org.springframework.transaction.annotation.Transactional;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 abstract class Preamble {
+    Shelf shelf;
     Order order;
     String sql;
     ConnectionFactory connectionFactory;
@@ -34,6 +34,8 @@ abstract class Preamble {
 
     abstract Mono<Receipt> pay(Order order);
 }
+
+interface Shelf extends R2dbcRepository<Item, String> {}
 
 class Product extends PanacheEntityBase {
     int sold;

@@ -2,6 +2,7 @@ package io.reactivelock.spring.example;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.r2dbc.spi.ConnectionFactories;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
@@ -38,10 +39,11 @@ class ReadmeSnippetTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
     private static final String SKU = "readme-" + ProcessHandle.current().pid();
 
-    /** The code that a reader adds: imports, an entity and an application. */
+    /** The code that a reader adds: imports, an application, a service, a repository and an entity. */
     private static final String AROUND = """
         package readme;
         import io.reactivelock.spring.Locked;
+        import org.springframework.beans.factory.annotation.Autowired;
         import org.springframework.boot.autoconfigure.SpringBootApplication;
         import org.springframework.data.annotation.Id;
         import org.springframework.data.r2dbc.repository.R2dbcRepository;
@@ -52,6 +54,14 @@ class ReadmeSnippetTest {
 
         @SpringBootApplication
         class Application {}
+
+        @Service
+        class Checkout {
+            @Autowired Shelf shelf;
+            // the method of the page
+        }
+
+        interface Shelf extends R2dbcRepository<Item, String> {}
 
         @Table("readme_item")
         record Item(@Id String sku, int units) {
@@ -68,18 +78,21 @@ class ReadmeSnippetTest {
     @Test
     @DisplayName("sell exactly the stock")
     void sellExactlyTheStock(@TempDir Path classes) throws Exception {
-        compile(AROUND + snippet("java"), classes);
-        Path settings = Files.writeString(classes.resolve("readme.yaml"), snippet("yaml"));
+        compile(AROUND.replace("// the method of the page", snippet("java")), classes);
+        Path settings = Files.writeString(
+                classes.resolve("readme.yaml"), snippet("yaml").replace("enforce.item", "enforce.readme_item"));
+        DatabaseClient database = DatabaseClient.create(
+                ConnectionFactories.get(PostgresServer.shared().r2dbcUrl()));
+        database.sql("DROP TABLE IF EXISTS readme_item CASCADE")
+                .then()
+                .then(database.sql("CREATE TABLE readme_item (sku text PRIMARY KEY, units int NOT NULL)")
+                        .then())
+                .then(database.sql("INSERT INTO readme_item VALUES ('" + SKU + "', 10)")
+                        .then())
+                .block(PATIENCE);
         try (URLClassLoader loader = new URLClassLoader(
                         new URL[] {classes.toUri().toURL()}, getClass().getClassLoader());
                 ConfigurableApplicationContext context = start(loader, settings)) {
-            DatabaseClient database = context.getBean(DatabaseClient.class);
-            database.sql("CREATE TABLE IF NOT EXISTS readme_item (sku text PRIMARY KEY, units int NOT NULL)")
-                    .then()
-                    .block(PATIENCE);
-            database.sql("INSERT INTO readme_item VALUES ('" + SKU + "', 10)")
-                    .then()
-                    .block(PATIENCE);
             Object checkout = context.getBean(loader.loadClass("readme.Checkout"));
             AtomicInteger sold = new AtomicInteger();
 
@@ -116,8 +129,7 @@ class ReadmeSnippetTest {
 
     private static String snippet(String language) throws IOException {
         String page = Files.readString(Path.of("../../../README.md"));
-        String section = page.substring(page.indexOf("## With Spring Boot"));
-        String code = section.substring(section.indexOf("```" + language) + ("```" + language).length());
+        String code = page.substring(page.indexOf("```" + language) + ("```" + language).length());
         return code.substring(0, code.indexOf("```"));
     }
 
