@@ -12,7 +12,10 @@ abstract class Preamble {
     LockClient locks;
     BlockingLockClient blocking;
     LockRequest request;
+    Warehouse warehouse;
     String sku;
+}
 
-    abstract void ship(FencingToken token);
+interface Warehouse {
+    void ship(String sku, FencingToken token);
 }

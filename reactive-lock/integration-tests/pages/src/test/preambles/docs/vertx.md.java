@@ -5,7 +5,6 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.operate.*;
 import io.reactivelock.operate.page.*;
 import io.reactivelock.pgguard.VertxFencingGuard;
-import io.reactivelock.pgguard.VertxOnce;
 import io.reactivelock.pgguard.reactor.ReactorFencingGuard;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.vertx.*;
