@@ -14,18 +14,44 @@ final class ConnectionLeases {
     /** The pool, by which {@link ThreadLeases} selects the leases that are fenced in this database. */
     private final Object fence;
 
+    private final boolean startsSuspended;
+
+    private volatile boolean isSuspended;
     private volatile List<BoundLease> lastLeases;
     private Thread lastHolder = Thread.currentThread();
     private volatile boolean isDisabled;
 
-    ConnectionLeases(Object fence) {
+    /**
+     * @param startsSuspended whether to report no leases until {@link #resume}
+     */
+    ConnectionLeases(Object fence, boolean startsSuspended) {
         this.fence = fence;
-        this.lastLeases = ofThread();
+        this.startsSuspended = startsSuspended;
+        this.isSuspended = startsSuspended;
+        this.lastLeases = own();
     }
 
     /** Returns the current thread's own leases that are fenced in this pool, or none after {@link #disable}. */
     List<BoundLease> ofThread() {
+        return isSuspended ? List.of() : own();
+    }
+
+    private List<BoundLease> own() {
         return isDisabled ? List.of() : ThreadLeases.fencedBy(fence);
+    }
+
+    /** Returns the leases that {@link #current} would return after {@link #resume}, or none if it already does. */
+    List<BoundLease> suspended() {
+        return isSuspended ? ownOrInherited() : List.of();
+    }
+
+    void resume() {
+        isSuspended = false;
+    }
+
+    /** Returns whether a lock holder may have begun a transaction while its leases were suspended. */
+    boolean wasSuspended() {
+        return startsSuspended;
     }
 
     /** Reports no leases from now on, because an outer {@link FencedConnection} checks them. */
@@ -38,7 +64,11 @@ final class ConnectionLeases {
      * gets those of the last holder, even if they have ended, unless it is that holder itself.
      */
     List<BoundLease> current() {
-        List<BoundLease> own = ofThread();
+        return isSuspended ? List.of() : ownOrInherited();
+    }
+
+    private List<BoundLease> ownOrInherited() {
+        List<BoundLease> own = own();
         if (!own.isEmpty()) {
             lastLeases = own;
             lastHolder = Thread.currentThread();

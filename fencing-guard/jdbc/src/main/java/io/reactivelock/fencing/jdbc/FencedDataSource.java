@@ -2,6 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BorrowLimit;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.blocking.internal.WriteFencing;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -14,7 +15,7 @@ import javax.sql.DataSource;
  * the calling thread, and wraps each connection in a {@link FencedConnection}, because the thread may acquire a lock
  * later. If the thread already has a lease that is fenced in this pool, {@link PoolWait} limits its wait. Thread-safe.
  */
-record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements DataSource, BorrowLimit {
+record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements DataSource, BorrowLimit, WriteFencing {
     @Override
     public Connection getConnection() throws SQLException {
         return borrowFenced(pool::getConnection);
@@ -32,6 +33,16 @@ record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements Data
     @Override
     public Connection limit(ThreadLeases.Call<Connection, SQLException> borrow) throws SQLException {
         return PoolWait.borrow(guard.lazyDatabase().knownOrAssumed(), borrow);
+    }
+
+    @Override
+    public Connection fenceWrites(Connection connection) {
+        return new FencedConnection(connection, guard.lazyDatabase(), true, null).proxy();
+    }
+
+    @Override
+    public Connection rejectWrites(Connection connection, String reason) {
+        return new FencedConnection(connection, guard.lazyDatabase(), true, reason).proxy();
     }
 
     @Override

@@ -30,6 +30,11 @@ final class PgDriver {
         return connection.getTransactionState() != TransactionState.IDLE;
     }
 
+    /** Returns whether the driver sends {@code BEGIN READ ONLY}, which it never does in auto-commit mode. */
+    boolean beginsReadOnly() throws SQLException {
+        return !connection.getAutoCommit() && connection.hintReadOnly();
+    }
+
     /** Returns the process ID from the handshake. A pooler such as PgBouncer reports an ID of its own. */
     int backendPid() {
         return connection.getBackendPID();

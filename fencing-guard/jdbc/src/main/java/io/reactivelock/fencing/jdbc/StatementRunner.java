@@ -12,6 +12,7 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +35,8 @@ import org.jspecify.annotations.Nullable;
  * a read under inherited leases that have ended, and the {@code ROLLBACK} of a transaction from before the lock. A
  * nested lock call may also join the unfenced transaction of its outer call.
  */
-record StatementRunner(Checkout checkout, TransactionController transactions, ResultPreserver results) {
+record StatementRunner(
+        Checkout checkout, TransactionController transactions, ResultPreserver results, WriteDetector writes) {
     /** The start of JDBC's escape syntax for a procedure call, which the guard's SQL parser does not understand. */
     private static final Pattern CALL_ESCAPE = Pattern.compile("^\\s*+\\{\\s*+(?:\\?\\s*+=)?");
 
@@ -42,10 +44,15 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
     private static final UserStatement UNPARSED_SETTING =
             UserStatement.NONE.then(List.of(StatementKind.SCHEMA, StatementKind.MODE));
 
+    private static final Set<String> READ_VERBS = Set.of("select", "with", "show", "set");
+
     /** Runs one of the {@code Statement.execute} methods. For a batch, {@code sql} has all its SQL strings. */
     @Nullable
     Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Invocation call)
             throws SQLException {
+        if (writes.isWatching()) {
+            writes.before(classifyOnAnyDriver(sql, isBatch));
+        }
         List<BoundLease> leases = checkout.leases().current();
         if (transactions.current() == null && leases.isEmpty()) {
             return executeUnfenced(sql, call);
@@ -72,6 +79,9 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
     /** Runs a call that takes part in the transaction but has no SQL string, such as {@code ResultSet.updateRow}. */
     @Nullable
     Object executeWithoutSql(UserStatement effect, Invocation call) throws SQLException {
+        if (writes.isWatching()) {
+            writes.before(effect);
+        }
         List<BoundLease> leases = checkout.leases().current();
         if (transactions.current() == null
                 && (effect.mayWrite() ? leases.isEmpty() : !checkout.leases().isActive(leases))) {
@@ -120,6 +130,18 @@ record StatementRunner(Checkout checkout, TransactionController transactions, Re
             if (advance != null && advance.protocol().isUnusable()) {
                 transactions.markEvicted(); // the connection was found dead during the call
             }
+        }
+    }
+
+    /** A pool for reads may use a driver setting that the guard does not support, and its queries must still work. */
+    private UserStatement classifyOnAnyDriver(List<String> sql, boolean isBatch) throws SQLException {
+        try {
+            return classify(sql, isBatch);
+        } catch (FencingException unsupported) {
+            if (isBatch || !READ_VERBS.contains(StatementText.verb(sql.get(0)))) {
+                throw unsupported;
+            }
+            return UserStatement.NONE;
         }
     }
 

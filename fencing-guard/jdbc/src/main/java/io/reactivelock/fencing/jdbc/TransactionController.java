@@ -106,9 +106,11 @@ final class TransactionController {
         boolean isOpenOnServer = checkout.isInPostgresTransaction();
         boolean isUnfenced = hasUnfencedTransaction();
         // A fenced nested call may join the transaction of an unfenced outer call, which already held the lock.
+        // The first write on a connection for reads joins the transaction of those reads.
         boolean joins = isUnfenced
                 && !isAutoCommit
-                && leases.stream().allMatch(bound -> bound.lease().isReentry());
+                && (checkout.leases().wasSuspended()
+                        || leases.stream().allMatch(bound -> bound.lease().isReentry()));
         if (!joins
                 && (isUnfenced
                         || (isOpenOnServer && !checkout.tokensToAdvance(leases).isEmpty()))) {

@@ -6,8 +6,8 @@
  * records its commits in the {@code BoundLease}. If a lease is lost, {@code ThreadLeases} interrupts the thread or
  * cancels its statement. {@code Callers} decides which lease a nested call may re-enter.
  *
- * <p>{@code PoolKeys}, {@code WrappedBorrow} and {@code BorrowLimit} let the JDBC guard and the Spring starter
- * cooperate on pools inside wrappers and routers.
+ * <p>{@code PoolKeys}, {@code WrappedBorrow}, {@code BorrowLimit} and {@code WriteFencing} let the JDBC guard and the
+ * Spring starter cooperate on pools for reads, and on pools inside wrappers and routers.
  */
 @NullMarked
 package io.reactivelock.blocking.internal;
