@@ -14,14 +14,20 @@ import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Locale;
 import java.util.OptionalLong;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Reads {@code @Scheduled} with the scheduler's own parsers, so that the periods agree with its triggers. */
 final class SchedulePeriods {
+    private static final Set<String> FALSE = Set.of("false", "no", "n", "off", "0");
+
     private SchedulePeriods() {}
 
-    /** Returns null if the schedule is turned off. */
+    /** Returns null if the schedule or the whole scheduler is turned off. */
     static @Nullable Periods of(Method method, Settings settings) {
+        if (FALSE.contains(settings.get("quarkus.scheduler.enabled", "true").toLowerCase(Locale.ROOT))) {
+            return null;
+        }
         Scheduled trigger = method.getAnnotation(Scheduled.class);
         String cron = SchedulerUtils.lookUpPropertyValue(trigger.cron());
         if (cron.isEmpty()) {

@@ -63,6 +63,15 @@ class SchedulePeriodsTest {
                 .isNull();
     }
 
+    @ParameterizedTest
+    @CsvSource({"nightly, false", "interval, OFF"})
+    void aDisabledSchedulerHasNoPeriods(String method, String value) {
+        Settings settings = Fixtures.settings("quarkus.scheduler.enabled=" + value);
+
+        assertThat(SchedulePeriods.of(Fixtures.method(Schedules.class, method), settings))
+                .isNull();
+    }
+
     private static Instant utc(String time) {
         return ZonedDateTime.parse("2027-" + time + "Z").toInstant();
     }
