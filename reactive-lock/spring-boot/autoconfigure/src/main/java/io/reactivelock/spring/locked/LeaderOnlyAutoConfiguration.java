@@ -3,6 +3,7 @@ package io.reactivelock.spring.locked;
 import io.reactivelock.LockClient;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.internal.InstanceName;
 import io.reactivelock.spring.internal.leader.ElectionRegistry;
 import io.reactivelock.spring.internal.scheduling.GracefulLifecycle;
 import java.util.stream.Stream;
@@ -37,12 +38,11 @@ public final class LeaderOnlyAutoConfiguration {
     /** Called by Spring. */
     public LeaderOnlyAutoConfiguration() {}
 
-    /** Identifies the instance by {@code HOSTNAME}, the pod name in Kubernetes, or else by a random UUID. */
     @Bean
     @Lazy
     @ConditionalOnMissingBean(value = LeaderElection.class, name = "leaderElection")
     static LeaderElection leaderElection(LockClient locks, Environment environment) {
-        return LeaderElection.create(locks, environment.resolvePlaceholders("${HOSTNAME:${random.uuid:instance}}"));
+        return LeaderElection.create(locks, InstanceName.preferringHostName(environment));
     }
 
     /** Replaces the bean above if the application has given its name to a bean of another type. */
