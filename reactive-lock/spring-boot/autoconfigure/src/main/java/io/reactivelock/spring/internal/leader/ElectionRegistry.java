@@ -6,12 +6,14 @@ import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.LockProfiles;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.internal.aop.FenceUsageTracker;
 import io.reactivelock.spring.internal.aop.FencingVerifier;
 import io.reactivelock.spring.internal.aop.LockedAnnotations;
 import io.reactivelock.spring.internal.aop.ReactiveReturnType;
 import io.reactivelock.spring.internal.scheduling.GracefulLifecycle;
 import java.lang.reflect.Method;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -24,6 +26,7 @@ import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.core.env.Environment;
 import org.springframework.util.Assert;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
@@ -144,14 +147,25 @@ public final class ElectionRegistry extends GracefulLifecycle
                         beans.getBeanProvider(LockClient.class).getIfUnique())
                 .flatMap(locks -> locks.options().scheduler())
                 .orElseGet(Schedulers::parallel);
+        Duration cleanupAge = cleanupAge();
         candidates.values().removeIf(LeaderCandidate::isWithdrawn); // the context was stopped and started again
         elections.forEach((name, methods) -> {
             methods.warnOfDisabledSchedules();
-            LeaderCandidate candidate = new LeaderCandidate(profiles.request(name), election, guards, clock);
+            LeaderCandidate candidate =
+                    new LeaderCandidate(profiles.request(name), election, guards, clock, cleanupAge);
             if (candidates.putIfAbsent(name, candidate) == null) {
                 candidate.campaign();
             }
         });
+    }
+
+    /** Returns at most one day, because an operator or another service may clean the database with its own age. */
+    private Duration cleanupAge() {
+        Duration day = Duration.ofDays(1);
+        Duration own = StrippingBindHandler.binder(beans.getBean("environment", Environment.class))
+                .bind("reactive-lock.fencing.cleanup-age", Duration.class)
+                .orElseGet(() -> day);
+        return own.compareTo(day) < 0 ? own : day;
     }
 
     /** Spring's scheduler stops at the close event, so a slow listener would keep these methods from running anywhere. */

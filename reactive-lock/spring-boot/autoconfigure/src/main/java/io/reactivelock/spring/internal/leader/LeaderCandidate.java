@@ -25,6 +25,7 @@ final class LeaderCandidate {
     private final LeaderElection election;
     private final LeaderFences fences;
     private final Scheduler clock;
+    private final Duration cleanupAge;
     private final Disposable.Swap campaign = Disposables.swap();
     private volatile long highestFence;
 
@@ -34,12 +35,15 @@ final class LeaderCandidate {
 
     /**
      * @param defaults the election's name, with the application's default settings
+     * @param cleanupAge the age at which cleanup may delete a fence
      */
-    LeaderCandidate(LockRequest defaults, LeaderElection election, LeaderFences fences, Scheduler clock) {
+    LeaderCandidate(
+            LockRequest defaults, LeaderElection election, LeaderFences fences, Scheduler clock, Duration cleanupAge) {
         this.election = election;
         this.defaults = defaults;
         this.fences = fences;
         this.clock = clock;
+        this.cleanupAge = cleanupAge;
         this.highestFence = defaults.tokenAbove();
     }
 
@@ -86,7 +90,7 @@ final class LeaderCandidate {
      */
     private Mono<Long> leadUntilRejected(Lease lease) {
         LeaderTerm next =
-                new LeaderTerm(lease, fences, clock, defaults.maxHold().orElse(null));
+                new LeaderTerm(lease, fences, clock, defaults.maxHold().orElse(null), cleanupAge);
         synchronized (this) {
             if (isWithdrawn) {
                 return Mono.empty();

@@ -25,35 +25,28 @@ final class LeaderTerm {
     private final Scheduler clock;
     private final Mono<Long> callTimeout;
     private final Mono<Void> fencesAdvanced;
+    private final FenceRefresh refresh;
     private final Sinks.One<Long> rejection = Sinks.one();
     private final Sinks.Many<Throwable> guardFailures = Sinks.many().multicast().directBestEffort();
     private final RunningCalls calls = new RunningCalls();
 
     /**
      * @param maxHold how long a single call may run before the term ends, or null for no limit
+     * @param cleanupAge the age at which cleanup may delete a fence
      */
-    LeaderTerm(Lease lease, LeaderFences fences, Scheduler clock, @Nullable Duration maxHold) {
+    LeaderTerm(Lease lease, LeaderFences fences, Scheduler clock, @Nullable Duration maxHold, Duration cleanupAge) {
         this.lease = lease;
         this.fences = fences;
         this.clock = clock;
         this.callTimeout = maxHold == null ? Mono.never() : Mono.delay(maxHold, clock);
-        this.fencesAdvanced = fences.advance(lease)
-                .doOnError(this::reportIfRejected)
-                .thenReturn(true)
-                .cacheInvalidateIf(done -> false)
-                .then();
+        Mono<Void> advance = fences.advance(lease).doOnError(this::reportIfRejected);
+        this.fencesAdvanced =
+                advance.thenReturn(true).cacheInvalidateIf(done -> false).then();
+        this.refresh = new FenceRefresh(logIfFailed(advance, "refresh its fence"), cleanupAge, clock);
     }
 
     /** Advances the fences, and emits the first fence that rejects this term's token. Ends with the lease. */
     Mono<Long> start() {
-        Mono<Void> advance = fencesAdvanced
-                .doOnError(
-                        e -> fences.rejection(lease, e).isEmpty(),
-                        e -> LOG.warn(
-                                "Election '" + lease.name()
-                                        + "' could not advance its fence yet; check the guard's database",
-                                e))
-                .onErrorComplete();
         // Only read the fences, because advancing them would wait for the transactions of running calls.
         Mono<Long> checks = Mono.firstWithSignal(
                         Mono.delay(CHECK_INTERVAL, clock),
@@ -61,7 +54,19 @@ final class LeaderTerm {
                 .then(fences.rejectingFence(lease))
                 .repeat()
                 .next();
-        return advance.then(Mono.firstWithSignal(rejection.asMono(), checks)).takeUntilOther(lease.lost());
+        return logIfFailed(fencesAdvanced, "advance its fence yet")
+                .then(Mono.firstWithSignal(rejection.asMono(), checks, refresh.<Long>runInBackground()))
+                .takeUntilOther(lease.lost());
+    }
+
+    /** Omits a rejection, which the candidate logs when it steps down. */
+    private Mono<Void> logIfFailed(Mono<Void> advance, String action) {
+        return advance.doOnError(
+                        e -> fences.rejection(lease, e).isEmpty(),
+                        e -> LOG.warn(
+                                "Election '" + lease.name() + "' could not " + action + "; check the guard's database",
+                                e))
+                .onErrorComplete();
     }
 
     private void reportIfRejected(Throwable failure) {
@@ -86,6 +91,7 @@ final class LeaderTerm {
     /** A running call of a {@link LeaderOnly} method. It must be closed exactly once. */
     final class Call {
         private final Disposable timeout = callTimeout.subscribe(elapsed -> lease.holdAtMostFor(Duration.ZERO));
+        private final Mono<Void> refreshed = refresh.enter();
 
         Lease lease() {
             return lease;
@@ -93,7 +99,7 @@ final class LeaderTerm {
 
         /** Completes when every guard has accepted the term's token. A failed advance is tried again. */
         Mono<Void> fencesAdvanced() {
-            return fencesAdvanced;
+            return fencesAdvanced.then(refreshed);
         }
 
         <T> Flux<T> failIfRolledBack(Flux<T> work) {
@@ -109,6 +115,7 @@ final class LeaderTerm {
 
         void close() {
             timeout.dispose();
+            refresh.leave();
             calls.leave();
         }
     }

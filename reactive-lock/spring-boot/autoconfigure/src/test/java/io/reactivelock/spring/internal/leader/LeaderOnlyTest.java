@@ -16,6 +16,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.recipes.Leader;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.spring.LeaderOnly;
@@ -46,6 +47,7 @@ import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.boot.test.util.TestPropertyValues;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -67,6 +69,7 @@ class LeaderOnlyTest {
     private final FaultyLockBackend network = FaultyLockBackend.around(server, time);
     private final List<AnnotationConfigApplicationContext> instances = new ArrayList<>();
     private final Fence fence = new Fence();
+    private final List<String> properties = new ArrayList<>();
     private LockRequest defaults = LockRequest.of("defaults");
 
     /** An application's own guard, which tells the lock client nothing about its rejections. */
@@ -75,6 +78,8 @@ class LeaderOnlyTest {
 
         private long highest;
         private boolean isDeleted;
+        private int advances;
+        private Mono<Void> database = Mono.empty();
 
         /** Deletes the fence as cleanup does, which keeps rejecting the deleted tokens. */
         void delete() {
@@ -84,7 +89,10 @@ class LeaderOnlyTest {
 
         @Override
         public Mono<Void> advance(String resource, FencingToken token) {
-            return Mono.fromRunnable(() -> check(token.value()));
+            return Mono.defer(() -> database).then(Mono.fromRunnable(() -> {
+                check(token.value());
+                advances++;
+            }));
         }
 
         void check(long token) {
@@ -128,6 +136,10 @@ class LeaderOnlyTest {
         @LeaderOnly("${election:billing}")
         public Mono<Long> work() {
             return work.asMono();
+        }
+
+        public void finishWork() {
+            work.tryEmitEmpty();
         }
     }
 
@@ -203,6 +215,7 @@ class LeaderOnlyTest {
         context.registerBean(VirtualTimeScheduler.class, () -> time);
         context.registerBean(Fence.class, () -> fence);
         context.registerBean(LockProfiles.class, () -> new LockProfiles(defaults, Map.of()));
+        TestPropertyValues.of(properties).applyTo(context);
         context.register(Instance.class);
         context.register(beans);
         instances.add(context);
@@ -367,6 +380,65 @@ class LeaderOnlyTest {
 
         assertThat(leader.token().block(PATIENCE)).isEqualTo(token);
         assertThat(fence.isDeleted).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @DisplayName("I12: advances again within the cleanup age, also if it is never called or never idle")
+    void refreshesItsFence(boolean isBusy) {
+        properties.add("reactive-lock.fencing.cleanup-age=8m");
+        Billing leader = billing(start(Billing.class));
+        if (isBusy) {
+            leader.work().onErrorComplete().subscribe();
+        }
+
+        time.advanceTimeBy(Duration.ofMinutes(8));
+
+        assertThat(fence.advances).isEqualTo(1 + 4);
+    }
+
+    @Test
+    void prefersToRefreshItsFenceBetweenCalls() {
+        properties.add("reactive-lock.fencing.cleanup-age=8m");
+        Billing leader = billing(start(Billing.class));
+        Mono<Long> advances = leader.run(Mono.fromSupplier(() -> (long) fence.advances));
+        leader.work().subscribe();
+        time.advanceTimeBy(Duration.ofSeconds(90));
+        assertThat(advances.block(PATIENCE)).isOne();
+
+        leader.finishWork();
+
+        assertThat(advances.block(PATIENCE)).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void runsACallAlthoughTheRefreshHangsOrFails(boolean hangs) {
+        Billing leader = billing(start(Billing.class));
+        fence.database = hangs ? Mono.never() : Mono.error(new IllegalStateException("down"));
+        time.advanceTimeBy(Duration.ofHours(4));
+
+        CompletableFuture<Long> call = leader.token().toFuture();
+        time.advanceTimeBy(Duration.ofSeconds(2));
+
+        assertThat(call).isCompletedWithValueMatching(Objects::nonNull);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "pod-3"})
+    void showsItsHost(String variable) {
+        properties.add("HOSTNAME=" + variable);
+        Leader leader = start(Billing.class)
+                .getBean(LeaderElection.class)
+                .leader(LockRequest.of("billing"))
+                .blockOptional(PATIENCE)
+                .orElseThrow();
+
+        assertThat(leader.instance())
+                .isEqualTo(
+                        variable.isEmpty()
+                                ? ClientInfo.ofThisProcess("application").toString()
+                                : variable);
     }
 
     @Test
