@@ -15,6 +15,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -81,6 +83,43 @@ class DailyFenceCleanupTest {
 
         start("shop", deletion);
         assertFinishedAfterHours(1, 1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2027-01-02T08:02:00Z", "2027-01-03T00:02:00Z"})
+    void finishesAnInterruptedRunOnAnotherInstance(Instant interruption) {
+        List<Disposable> instances = new ArrayList<>();
+        AtomicInteger runner = new AtomicInteger();
+        for (int index : List.of(0, 1)) {
+            instances.add(start("shop", deletion.doOnSubscribe(started -> runner.set(index))));
+        }
+        clock.advanceTimeTo(interruption);
+        int before = finished.get();
+
+        instances.get(runner.get()).dispose();
+        clock.advanceTimeBy(Duration.ofMinutes(6));
+
+        assertThat(finished).hasValue(before + 1);
+    }
+
+    @Test
+    void repeatsARunThatHasLostItsLock() {
+        start("shop", deletion);
+        clock.advanceTimeBy(Duration.ofMinutes(1));
+
+        store.endLease("reactive-lock:fence-cleanup:shop");
+
+        assertFinishedAfterHours(1, 1);
+    }
+
+    @Test
+    void doesNotRepeatAFailedRunOnTheSameDay() {
+        AtomicInteger attempts = new AtomicInteger();
+        start("shop", Mono.defer(() -> Mono.error(new IllegalStateException("denied " + attempts.incrementAndGet()))));
+
+        clock.advanceTimeBy(Duration.ofHours(24));
+
+        assertThat(attempts).as("at startup and at midnight").hasValue(2);
     }
 
     @Test

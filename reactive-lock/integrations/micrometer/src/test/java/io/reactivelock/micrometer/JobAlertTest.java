@@ -8,6 +8,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LockedJob;
+import io.reactivelock.recipes.internal.DailyFenceCleanup;
 import io.reactivelock.recipes.internal.FixedPeriods;
 import io.reactivelock.recipes.internal.ScheduledJob;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -34,7 +35,7 @@ import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Runs an hourly job in virtual time, scrapes its pods every minute, and lets Prometheus evaluate the shipped rules. */
+/** Runs a job in virtual time, scrapes its pods every minute, and lets Prometheus evaluate the shipped rules. */
 @Tag("nightly")
 @DisplayName("I15: the alert for an overdue job")
 class JobAlertTest {
@@ -45,7 +46,8 @@ class JobAlertTest {
     private static final Pattern SAMPLE = Pattern.compile("(?m)^(reactive_lock_job\\w+)\\{(.*)} (.*)$");
     private static final LockRequest REQUEST = LockRequest.of("job:report");
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final int MINUTES = 240;
+    private static final String CLEANUP = "reactive-lock:fence-cleanup:shop";
+    private static final int MIDNIGHT = 24 * 60;
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InMemoryLockBackend store = InMemoryLockBackend.create(time);
@@ -54,6 +56,8 @@ class JobAlertTest {
     /** A pod that is removed from this list is killed: its threads stop, and it writes nothing more. */
     private final List<Pod> pods = new ArrayList<>();
 
+    private String job = REQUEST.name();
+    private int minutes = 240;
     private Mono<?> work = Mono.empty();
     private boolean isTriggered = true;
     private int started;
@@ -90,7 +94,7 @@ class JobAlertTest {
     @Test
     void firesForAJobThatIsNeverTriggeredHoweverOftenItsPodsRestart() throws Exception {
         isTriggered = false;
-        for (int minute = 20; minute < MINUTES; minute += 20) {
+        for (int minute = 20; minute < minutes; minute += 20) {
             restartAll();
             runUntil(minute);
         }
@@ -110,7 +114,7 @@ class JobAlertTest {
     @Test
     void staysQuietThroughRollingRestarts() throws Exception {
         restartAll();
-        for (int minute = 3; minute < MINUTES; minute += 7) {
+        for (int minute = 3; minute < minutes; minute += 7) {
             runUntil(minute);
             pods.remove(0);
             startPod();
@@ -129,6 +133,32 @@ class JobAlertTest {
         assertFires(minute -> false);
     }
 
+    @Test
+    void staysQuietForTheCleanupOfAServiceThatStopsForAWeekend() throws Exception {
+        startWithCleanup(2 * MIDNIGHT + 240);
+        runUntil(100);
+        pods.clear();
+        runUntil(2 * MIDNIGHT + 120);
+        restartAll();
+
+        assertFires(minute -> false);
+    }
+
+    @Test
+    void firesForAFailedCleanup() throws Exception {
+        startWithCleanup(MIDNIGHT + 60);
+        runUntil(100);
+        work = Mono.error(new IllegalStateException("as planned"));
+
+        assertFires(minute -> minute > MIDNIGHT + 30);
+    }
+
+    private void startWithCleanup(int scenarioMinutes) {
+        job = CLEANUP;
+        minutes = scenarioMinutes;
+        restartAll();
+    }
+
     private void restartAll() {
         pods.clear();
         while (pods.size() < 3) {
@@ -145,7 +175,12 @@ class JobAlertTest {
         LockClient locks = LockClient.create(
                 store,
                 LockClientOptions.defaults().scheduler(pod.threads()).observer(LockMetrics.create(pod.registry())));
-        if (isTriggered) {
+        if (job.equals(CLEANUP)) {
+            Mono<Long> deletion = Mono.defer(() -> work).then(Mono.delay(Duration.ofMinutes(5), pod.threads()));
+            new DailyFenceCleanup(Duration.ofDays(30))
+                    .schedule(locks, REQUEST, "shop", pod.name(), deletion.flux())
+                    .subscribe();
+        } else if (isTriggered) {
             LockedJob.create(locks, REQUEST, pod.name())
                     .every(HOUR, lease -> work)
                     .subscribe();
@@ -179,20 +214,20 @@ class JobAlertTest {
             String name = "%s{job=\"shop\",instance=\"%s\",%s}".formatted(sample.group(1), pod.name(), sample.group(2));
             series.computeIfAbsent(
                                     name,
-                                    unseen -> Collections.nCopies(MINUTES, "_").toArray(String[]::new))[minute()] =
+                                    unseen -> Collections.nCopies(minutes, "_").toArray(String[]::new))[minute()] =
                     sample.group(3);
         });
     }
 
     /** Checks the alert at every minute of the scenario. */
     private void assertFires(IntPredicate atMinute) throws IOException, InterruptedException {
-        runUntil(MINUTES);
+        runUntil(minutes);
         assertThat(series).isNotEmpty();
         List<?> input = series.entrySet().stream()
                 .map(each -> Map.of("series", each.getKey(), "values", String.join(" ", each.getValue())))
                 .toList();
-        List<?> firing = List.of(Map.of("labels", "{name=\"job:report\"}", "value", 1));
-        List<?> expected = IntStream.range(0, MINUTES)
+        List<?> firing = List.of(Map.of("labels", "{name=\"" + job + "\"}", "value", 1));
+        List<?> expected = IntStream.range(0, minutes)
                 .mapToObj(minute -> Map.of(
                         "expr",
                         "count by (name) (ALERTS{alertname=\"ReactiveLockJobOverdue\",alertstate=\"firing\"})",

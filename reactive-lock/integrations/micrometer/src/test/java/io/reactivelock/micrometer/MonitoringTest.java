@@ -55,6 +55,9 @@ class MonitoringTest {
     /** The labels that Prometheus adds to each scraped sample. */
     private static final Set<String> LABELS_OF_THE_SERVER = Set.of("job", "instance");
 
+    /** The label whose values depend on the application. {@link JobAlertTest} covers the matchers on it. */
+    private static final String JOB_NAME = "name";
+
     /** The values of each label, by series name. */
     private static final Map<String, Map<String, Set<String>>> SERIES = new TreeMap<>();
 
@@ -116,7 +119,7 @@ class MonitoringTest {
                     }
                     if (!labels.containsKey(label)) {
                         unknown.add("label " + label + " of " + selector.group(1));
-                    } else if (!matcher.group(3).startsWith("$")) {
+                    } else if (!matcher.group(3).startsWith("$") && !label.equals(JOB_NAME)) {
                         Stream.of(matcher.group(3).split("\\|"))
                                 .filter(value -> !labels.get(label).contains(value))
                                 .forEach(value -> unknown.add("value " + value + " of " + label));
