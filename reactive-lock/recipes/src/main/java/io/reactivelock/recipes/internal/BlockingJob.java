@@ -1,45 +1,36 @@
 package io.reactivelock.recipes.internal;
 
-import io.reactivelock.Lease;
-import io.reactivelock.LockRequest;
-import io.reactivelock.blocking.BlockingLockClient.Work;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.shared.internal.RefusedGrantException;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import reactor.core.Disposable;
-import reactor.core.Disposables;
 import reactor.core.publisher.Mono;
 
 /**
- * One call of a blocking {@link JobMethod}, whose work stays on the caller's thread. It needs the optional dependency
- * {@code reactive-lock-blocking}.
+ * One call of a blocking {@link JobMethod}. It drives a {@link JobTrigger} on the caller's thread, as
+ * {@link ScheduledJob#run} does for reactive work. It needs the optional dependency {@code reactive-lock-blocking}.
  */
-public record BlockingJob<E extends Throwable>(
-        JobMethod job, Scope<E> scope, Fence fence, LockRequest request, ThreadLeases.Call<Optional<Object>, E> work) {
-    /** Tries once to acquire a lock, and runs work under it. */
+public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt) {
+    /** Tries the lock once, and calls {@link #ifClaimed} under it. */
     @FunctionalInterface
-    public interface Scope<E extends Throwable> {
+    public interface Attempt<E extends Throwable> {
         /** Returns empty if the lock is held. */
-        Optional<Object> run(LockRequest request, Work<Optional<Object>, E> work) throws E;
+        Optional<Object> run(JobTrigger trigger) throws E;
     }
 
-    /** The fence of a scope that leaves its advance to the work's first statement. */
-    @FunctionalInterface
-    public interface Fence {
-        Mono<Void> advance(Lease lease);
-
-        /**
-         * Lets the lease's work repeat one failed request for a connection, until the result is disposed.
-         *
-         * @param recovery waits for the database, and emits whether it is back
-         */
-        default Disposable retryCheckout(Lease lease, Mono<Boolean> recovery) {
-            return Disposables.disposed();
+    /** Runs the work if the trigger's {@link JobTrigger#claim claim} succeeds, and returns empty otherwise. */
+    public static <E extends Throwable> Optional<Object> ifClaimed(
+            JobMethod job, Mono<Boolean> claim, ThreadLeases.Call<Optional<Object>, E> work) throws E {
+        if (!BlockingCalls.awaitUninterruptibly(claim).orElseThrow()) {
+            return Optional.empty();
+        }
+        try {
+            return work.run();
+        } catch (Throwable e) {
+            job.warnOfUnfinishedRun(e);
+            throw e;
         }
     }
 
@@ -69,8 +60,8 @@ public record BlockingJob<E extends Throwable>(
         Optional<Object> result;
         try {
             do {
-                result = attempt(trigger);
-                if (trigger.isPending() && trigger.isRetrying() && reschedule.test(trigger)) {
+                result = attemptOnce(trigger);
+                if (trigger.needsRetry() && reschedule.test(trigger)) {
                     return result;
                 }
             } while (trigger.isPending() && awaitRetry(trigger));
@@ -82,29 +73,14 @@ public record BlockingJob<E extends Throwable>(
         return result;
     }
 
-    private Optional<Object> attempt(JobTrigger trigger) throws E {
+    private Optional<Object> attemptOnce(JobTrigger trigger) throws E {
         try {
-            return runAboveFence(trigger, trigger.limit(request), true);
+            return attempt.run(trigger);
         } catch (RuntimeException e) {
             if (!trigger.recoversFrom(e)) {
                 throw e;
             }
             return Optional.empty();
-        }
-    }
-
-    /** Acquires the lock once more if the fence rejects the token before the period is recorded. */
-    private Optional<Object> runAboveFence(JobTrigger trigger, LockRequest terms, boolean mayRepeat) throws E {
-        try {
-            return scope.run(terms, lease -> runIfClaimed(trigger, lease));
-        } catch (RefusedGrantException e) {
-            if (!(e.getCause() instanceof StaleTokenException stale) || !trigger.isPending()) {
-                throw e;
-            }
-            if (!mayRepeat) {
-                throw stale;
-            }
-            return runAboveFence(trigger, terms.tokenAbove(stale.highest()), false);
         }
     }
 
@@ -114,23 +90,8 @@ public record BlockingJob<E extends Throwable>(
             return trigger.isPending();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new CancellationException("interrupted while waiting for lock '" + request.name() + "'");
-        }
-    }
-
-    private Optional<Object> runIfClaimed(JobTrigger trigger, Lease lease) throws E {
-        if (!BlockingCalls.awaitUninterruptibly(trigger.claim(lease, fence.advance(lease)))
-                .orElseThrow()) {
-            return Optional.empty();
-        }
-        Optional<Disposable> retry = trigger.pendingAdvance().map(recovery -> fence.retryCheckout(lease, recovery));
-        try {
-            return work.run();
-        } catch (Throwable e) {
-            job.warnOfUnfinishedRun(e);
-            throw e;
-        } finally {
-            retry.ifPresent(Disposable::dispose);
+            throw new CancellationException("interrupted while waiting for lock '"
+                    + job.schedule().request.name() + "'");
         }
     }
 }

@@ -12,43 +12,62 @@ import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * One call of a {@link ScheduledJob} by its scheduler. It is pending until it runs or skips the job. Thread-safe. (I14)
+ * One call of a {@link ScheduledJob} by its scheduler. Thread-safe. (I14)
  *
  * <pre>
- * an attempt                                   | the trigger
- * ---------------------------------------------+----------------------------------------------------------
- * claims the period                            | runs the job, and never retries
- * finds the period recorded by another trigger | skips
- * finds the lock held                          | skips
- * finds the lock held after an earlier failure | retries, because the holder may be a grant without a reply
- * fails transiently, or loses its lease        | retries
- * fails otherwise, or when no time is left     | fails
+ * state      | event                                                        | next state
+ * -----------+--------------------------------------------------------------+--------------------
+ * ATTEMPTING | gets the lock, and claims the period                         | RUNNING
+ * ATTEMPTING | gets the lock, but the period has run                        | SKIPPED
+ * ATTEMPTING | finds the lock held, and nothing has failed                  | SKIPPED
+ * ATTEMPTING | finds the lock held after a failure, perhaps by a lost grant | RETRYING
+ * ATTEMPTING | the store or the advance fails, or the lease is lost         | RETRYING
+ * RETRYING   | the pause ends                                               | ATTEMPTING
+ * RETRYING   | the store answers a caller that has given up its thread      | SUSPENDED
+ * RETRYING   | another trigger has recorded the period                      | SKIPPED
+ * SUSPENDED  | the scheduler provides a thread                              | ATTEMPTING
+ * all above  | a permanent failure, no time left, a shutdown, or a cancel   | MISSED
+ * RUNNING    | the work ends; it is never repeated                          | SUCCEEDED or FAILED
  * </pre>
+ *
+ * <p>The trigger is <em>pending</em> in the first three states, and only Spring's blocking jobs are ever suspended.
+ * {@link #moveTo} applies the table under this object's monitor, and {@link RetryWindow} decides whether time is left.
+ *
+ * <p>The caller drives the trigger. In each attempt, it tries the lock once, calls {@link #claim} under it, and passes
+ * a failure to {@link #recoversFrom}. It then calls {@link #afterAttempt}, and repeats all that while the trigger is
+ * pending. Finally, it calls {@link #end}.
  */
 public final class JobTrigger {
     private static final String ALREADY_RUN = "its period has already run";
+
+    private enum State {
+        ATTEMPTING,
+        RETRYING,
+        SUSPENDED,
+        RUNNING,
+        SKIPPED,
+        MISSED,
+        SUCCEEDED,
+        FAILED
+    }
 
     private final ScheduledJob job;
     private final long period;
     private final long triggeredAt;
     private final RetryWindow window;
     private final PeriodClaim claim;
-    private final JobAdvance fence;
 
+    // Written under this
+    private volatile State state = State.ATTEMPTING;
     private volatile LastRun.@Nullable Run run;
-    private volatile boolean isSkipped;
-    private volatile boolean hasAttemptFailed;
-    private volatile boolean wasHeld;
-    private volatile boolean hasAcquired;
 
-    /** The lease of the current attempt. A failure clears it, so that a claim that ends concurrently starts no work. */
-    private final AtomicReference<@Nullable Lease> claiming = new AtomicReference<>();
+    /** The lease of the current attempt. Each move clears it, so that the claim of a failed attempt starts no work. */
+    private @Nullable Lease claiming;
 
     JobTrigger(ScheduledJob job, long period) {
         this.job = job;
@@ -56,8 +75,30 @@ public final class JobTrigger {
         this.triggeredAt = job.now();
         this.window = new RetryWindow(job, period);
         this.claim = new PeriodClaim(job, window, period);
-        this.fence = new JobAdvance(job, window);
     }
+
+    /** Returns false if the table has no such move, because another event has come first. */
+    private synchronized boolean moveTo(State next) {
+        boolean isAllowed = switch (next) {
+            case ATTEMPTING -> state == State.RETRYING || state == State.SUSPENDED;
+            case RETRYING, RUNNING -> state == State.ATTEMPTING;
+            case SUSPENDED -> state == State.RETRYING;
+            case SKIPPED, MISSED -> isPending();
+            case SUCCEEDED, FAILED -> state == State.RUNNING;
+        };
+        if (isAllowed) {
+            state = next;
+            claiming = null;
+        }
+        return isAllowed;
+    }
+
+    public boolean isPending() {
+        State current = state;
+        return current == State.ATTEMPTING || current == State.RETRYING || current == State.SUSPENDED;
+    }
+
+    // Attempting
 
     /** Returns the request for the next attempt. */
     public LockRequest limit(LockRequest request) {
@@ -70,19 +111,17 @@ public final class JobTrigger {
     }
 
     /**
-     * Claims the period for work that advances its fence only with its first statement.
+     * Like {@link #claim(Lease)}, with one more step.
      *
-     * @param advance advances the fence beforehand, to detect a rejected token while the period is still unclaimed
+     * @param preparation runs just before the period is recorded; if it fails, the period stays unclaimed
      */
-    public Mono<Boolean> claim(Lease lease, Mono<Void> advance) {
+    public Mono<Boolean> claim(Lease lease, Mono<Void> preparation) {
         return Mono.defer(() -> {
-                    claiming.set(lease);
-                    if (!hasAcquired) {
-                        hasAcquired = true;
-                        window.restart(); // the wait for a lost grant may have left too little time for the notes
+                    synchronized (this) {
+                        claiming = lease;
                     }
-                    wasHeld = false;
-                    return job.recordsPeriods() ? claimByRecord(lease, advance) : claimByHold(lease);
+                    window.onLockGranted();
+                    return job.recordsPeriods() ? claimByRecord(lease, preparation) : claimByHold(lease);
                 })
                 .flatMap(isClaimed ->
                         isClaimed ? lease.failIfLost().then(Mono.fromSupplier(() -> start(lease))) : Mono.just(false))
@@ -95,8 +134,8 @@ public final class JobTrigger {
                 .onErrorStop(); // G11
     }
 
-    private Mono<Boolean> claimByRecord(Lease lease, Mono<Void> advance) {
-        return claim.claim(lease, Mono.defer(() -> fence.tryOnce(lease, advance)))
+    private Mono<Boolean> claimByRecord(Lease lease, Mono<Void> preparation) {
+        return claim.claim(lease, preparation)
                 .doOnNext(isClaimed -> {
                     if (!isClaimed) {
                         skip(ALREADY_RUN);
@@ -110,11 +149,6 @@ public final class JobTrigger {
                             + e.getMessage());
                     return claimByHold(lease);
                 });
-    }
-
-    /** Returns the retries of a failed advance, which emit whether the database is back. They never fail. */
-    public Optional<Mono<Boolean>> pendingAdvance() {
-        return fence.pending();
     }
 
     private Mono<Boolean> claimByHold(Lease lease) {
@@ -132,81 +166,94 @@ public final class JobTrigger {
     }
 
     private synchronized boolean start(Lease lease) {
-        if (!claiming.compareAndSet(lease, null)) {
+        if (!lease.equals(claiming) || !moveTo(State.RUNNING)) {
             return false;
         }
         run = job.lastRun.start(lease);
         return true;
     }
 
-    private synchronized boolean abandonAttempt() {
-        claiming.set(null);
-        return isPending();
+    private void skip(String reason) {
+        if (moveTo(State.SKIPPED)) {
+            job.skipped(reason);
+            job.warnIfTriggeredTwice(period);
+        }
     }
 
-    private void skip(String reason) {
-        isSkipped = true;
-        job.skipped(reason);
-        job.warnIfTriggeredTwice(period);
-    }
+    // Retrying
 
     /** Returns whether the trigger continues after a failed attempt. If not, the caller must {@link #end} it. */
     public boolean recoversFrom(Throwable failure) {
-        if (!abandonAttempt()) {
-            return false;
-        }
-        if (wasHeld && failure instanceof LockBackendException e && e.isOutcomeUnknown()) {
-            window.restart();
-        }
-        wasHeld = false;
-        hasAttemptFailed = true;
-        return window.accepts(failure);
+        return moveTo(State.RETRYING) && window.acceptsFailedAttempt(failure);
+    }
+
+    /** Returns whether the trigger is still pending after a failure. */
+    boolean needsRetry() {
+        return isPending() && window.isRetrying();
     }
 
     /** Waits for the next attempt if one is needed. Fails with the last failure if there is no time left. */
     public Mono<Void> afterAttempt() {
-        return Mono.defer(() -> {
-                    if (!isPending()) {
-                        return Mono.empty();
-                    }
-                    wasHeld = !hasAttemptFailed;
-                    hasAttemptFailed = false;
-                    return wasHeld ? afterHeld() : window.pause();
+        return pauseOrSkip().then(Mono.fromRunnable(() -> moveTo(State.ATTEMPTING)));
+    }
+
+    private Mono<Void> pauseOrSkip() {
+        return Mono.defer(() -> switch (state) {
+                    case ATTEMPTING -> afterHeldLock(); // the attempt has neither failed nor claimed
+                    case RETRYING -> window.pause();
+                    default -> Mono.<Void>empty();
                 })
                 .onErrorStop(); // G11
     }
 
-    private Mono<Void> afterHeld() {
+    /** After a failure, the holder may be this trigger's own grant, whose reply was lost. Only the record can tell. */
+    private Mono<Void> afterHeldLock() {
         if (!window.isRetrying() || !job.recordsPeriods()) {
             skip("its lock is held");
             return Mono.empty();
         }
+        moveTo(State.RETRYING);
+        window.onLockHeld();
         return claim.isTaken()
                 .onErrorReturn(window::accepts, false)
                 .flatMap(isTaken -> isTaken ? Mono.fromRunnable(() -> skip(ALREADY_RUN)) : window.pause());
     }
 
+    // Suspended
+
     /**
-     * Like {@link #afterAttempt}, but also waits until the store answers, for a caller whose attempts occupy a shared
-     * thread. The time until {@link #resume}, in which other jobs may have that thread, does not count as retrying.
+     * Replaces {@link #afterAttempt} for a caller whose attempts occupy a shared thread, and also waits until the store
+     * answers. The time until {@link #resume}, in which other jobs may have that thread, does not count as retrying.
      */
     public Mono<Void> suspend() {
-        return afterAttempt()
+        return pauseOrSkip()
                 .then(Mono.defer(() -> isPending() ? window.retry(claim::isTaken) : Mono.just(false)))
-                .flatMap(isTaken -> Mono.fromRunnable(isTaken ? () -> skip(ALREADY_RUN) : window::suspend));
+                .doOnNext(isTaken -> {
+                    if (isTaken) {
+                        skip(ALREADY_RUN);
+                    } else if (moveTo(State.SUSPENDED)) {
+                        window.suspend();
+                    }
+                })
+                .then();
     }
 
     /** Throws the last failure if no time is left, because a late attempt could make the next period's trigger skip. */
     public void resume() {
         window.resume();
+        moveTo(State.ATTEMPTING);
     }
 
-    boolean isRetrying() {
-        return window.isRetrying();
+    // Running
+
+    /** Returns the time that is left for retries, which is zero or negative once it is over, and at shutdown. */
+    public Duration remainingTime() {
+        return window.remaining();
     }
 
-    public boolean isPending() {
-        return run == null && !isSkipped;
+    /** Repeats an idempotent step of the running work after transient failures, with the trigger's pause and time. */
+    public <T> Mono<T> retry(Supplier<Mono<T>> step) {
+        return window.retryWithoutWarning(step);
     }
 
     /**
@@ -223,20 +270,20 @@ public final class JobTrigger {
     }
 
     private Mono<Void> end(Outcome outcome, String reason) {
-        if (outcome != Outcome.SUCCEEDED) {
+        boolean hasSucceeded = outcome == Outcome.SUCCEEDED;
+        if (!hasSucceeded) {
             job.forgetTrigger(period);
         }
-        if (abandonAttempt()) {
+        if (moveTo(State.MISSED)) {
             LOG.warn(job + " did not start its run of " + Instant.ofEpochMilli(claim.period()) + " on this instance"
                     + (claim.mayBeRecorded() ? ", but that period may count as run: " : ": ") + reason);
             job.status.count(JobOutcome.MISSED);
         }
-        LastRun.Run ended = run;
-        if (ended == null) {
+        if (!moveTo(hasSucceeded ? State.SUCCEEDED : State.FAILED)) {
             return Mono.empty();
         }
-        Mono<Void> success = outcome == Outcome.SUCCEEDED ? job.status.succeeded(claim.period()) : Mono.empty();
-        job.status.count(outcome == Outcome.SUCCEEDED ? JobOutcome.SUCCEEDED : JobOutcome.FAILED);
-        return Mono.when(ended.end(outcome), success);
+        Mono<Void> success = hasSucceeded ? job.status.succeeded(claim.period()) : Mono.empty();
+        job.status.count(hasSucceeded ? JobOutcome.SUCCEEDED : JobOutcome.FAILED);
+        return Mono.when(Objects.requireNonNull(run).end(outcome), success);
     }
 }

@@ -1,18 +1,24 @@
 package io.reactivelock.recipes.internal;
 
 import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.LockRequest;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
-/** The time in which one trigger retries after failures. It ends early with the period, or at shutdown. (I14) */
+/**
+ * The time in which one trigger retries after failures. It ends early with the period, or at shutdown. It starts again
+ * when the store has answered, and a new outage could use up the rest: at the first grant, and if a reply is lost after
+ * an attempt has found the lock held. (I14)
+ */
 final class RetryWindow {
     private final ScheduledJob job;
     private final Duration length;
@@ -24,6 +30,8 @@ final class RetryWindow {
     private volatile long startedNanos;
     private volatile long usedNanos;
     private volatile @Nullable Throwable failure;
+    private volatile boolean wasEverGranted;
+    private volatile boolean wasJustHeld;
 
     RetryWindow(ScheduledJob job, long period) {
         long end = job.periods.next(period);
@@ -55,20 +63,48 @@ final class RetryWindow {
         return job.fallbackHold == null && job.request.holdAtLeast().isPresent();
     }
 
-    /** Returns whether a retry can help against a failure, and remembers the failure if so. */
-    boolean accepts(Throwable error) {
-        if (!(error instanceof LeaseLostException || isTransient(error)) || !hasTimeFor(pause)) {
-            return false;
+    /** The wait for a lost grant may have left too little time to record the period. */
+    void onLockGranted() {
+        if (!wasEverGranted) {
+            wasEverGranted = true;
+            restart();
         }
-        if (failure == null) {
+        wasJustHeld = false;
+    }
+
+    void onLockHeld() {
+        wasJustHeld = true;
+    }
+
+    /** Like {@link #accepts}, for an acquire that may have left another grant without a reply. */
+    boolean acceptsFailedAttempt(Throwable error) {
+        if (wasJustHeld && error instanceof LockBackendException e && e.isOutcomeUnknown()) {
+            restart();
+        }
+        wasJustHeld = false;
+        return accepts(error);
+    }
+
+    /** Returns whether a retry can help against a failure. If so, remembers the failure, and logs the first one. */
+    boolean accepts(Throwable error) {
+        boolean isFirst = failure == null;
+        boolean isAccepted = acceptsWithoutWarning(error);
+        if (isAccepted && isFirst) {
             ScheduledJob.LOG.warn(job + " cannot start yet, and retries for up to "
                     + Texts.duration(remaining().truncatedTo(ChronoUnit.MILLIS)) + ": " + error.getMessage());
+        }
+        return isAccepted;
+    }
+
+    private boolean acceptsWithoutWarning(Throwable error) {
+        if (!(error instanceof LeaseLostException || isTransient(error)) || !hasTimeFor(pause)) {
+            return false;
         }
         failure = error;
         return true;
     }
 
-    boolean isTransient(Throwable error) {
+    private boolean isTransient(Throwable error) {
         return Notes.isTransient(error) || job.host.isTransient().test(error);
     }
 
@@ -76,8 +112,7 @@ final class RetryWindow {
         return failure != null;
     }
 
-    /** Allows the full time again, for a new outage after the store has answered. */
-    void restart() {
+    private void restart() {
         if (!reliesOnHold(job)) {
             startedNanos = nanos();
         }
@@ -117,9 +152,18 @@ final class RetryWindow {
 
     /** Repeats an idempotent call after transient failures. */
     <T> Mono<T> retry(Supplier<Mono<T>> call) {
+        return retry(call, this::accepts);
+    }
+
+    /** Like {@link #retry(Supplier)}, for a caller that logs its own wait. */
+    <T> Mono<T> retryWithoutWarning(Supplier<Mono<T>> call) {
+        return retry(call, this::acceptsWithoutWarning);
+    }
+
+    private <T> Mono<T> retry(Supplier<Mono<T>> call, Predicate<Throwable> accepts) {
         return Mono.defer(call)
                 .retryWhen(Retry.from(signals -> signals.map(Retry.RetrySignal::failure)
-                        .concatMap(e -> isTransient(e) && accepts(e) ? pause().thenReturn(true) : Mono.error(e))))
+                        .concatMap(e -> isTransient(e) && accepts.test(e) ? pause().thenReturn(true) : Mono.error(e))))
                 .onErrorStop(); // G11
     }
 
@@ -131,14 +175,16 @@ final class RetryWindow {
     }
 
     Duration remaining() {
-        return min(length.minusNanos(nanos() - startedNanos), Duration.ofMillis(latest - job.now()));
+        return job.host.isClosing().getAsBoolean()
+                ? Duration.ZERO
+                : min(length.minusNanos(nanos() - startedNanos), Duration.ofMillis(latest - job.now()));
     }
 
     private boolean hasTimeFor(Duration needed) {
-        return remaining().compareTo(needed) > 0 && !job.host.isClosing().getAsBoolean();
+        return remaining().compareTo(needed) > 0;
     }
 
-    long nanos() {
+    private long nanos() {
         return job.clock.now(TimeUnit.NANOSECONDS);
     }
 

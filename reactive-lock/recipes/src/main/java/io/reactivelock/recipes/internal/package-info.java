@@ -1,4 +1,47 @@
-/** The parts of the recipes that the Spring integration shares. This package is not API: it changes without notice. */
+/**
+ * Scheduled jobs, as {@code LockedJob} and the annotations of Spring and Quarkus share them. This package is not API: it
+ * changes without notice.
+ *
+ * <h2>Classes</h2>
+ *
+ * <p>Start with {@code JobTrigger}, whose table shows all that can happen to one call by a scheduler.
+ *
+ * <ul>
+ *   <li>{@code ScheduledJob} is one job, and creates its triggers. Its {@code Periods}, which are {@code FixedPeriods} or
+ *       {@code CronPeriods}, say to which period a trigger belongs.
+ *   <li>{@code ScheduledJob.run} drives a trigger for reactive work, and {@code BlockingJob} for blocking work.
+ *       {@code JobMethod} adds what an annotated method needs: a name for the log, and a graceful shutdown.
+ *   <li>{@code PeriodClaim} records the period in the lock store, and {@code RetryWindow} limits the retries.
+ *   <li>{@code LastRun} and {@code JobStatus} report to operators. Like the claim, they use the store's {@code Notes}.
+ *   <li>{@code DailyFenceCleanup} is the library's own job.
+ * </ul>
+ *
+ * <h2>An ordinary run</h2>
+ *
+ * <p>Each instance's trigger tries the lock once. The one that gets it advances the fence, records the period, and runs
+ * the work. The others find the lock held or the period recorded, and skip. A recorded period never runs again, so a
+ * trigger can retry only what precedes its work.
+ *
+ * <h2>An outage of the lock store</h2>
+ *
+ * <p>The attempt fails, and the trigger pauses and tries again, by default every second for 70 seconds. If it already
+ * has the lock, it keeps it, and repeats only the failed read or write of the record. It counts as missed if the time
+ * runs out, the next period is about to begin, or the application shuts down. Between attempts, Spring's blocking jobs
+ * return their thread to the scheduler ({@code JobRetries}), whereas those of Quarkus keep their worker thread.
+ *
+ * <h2>An outage of the database</h2>
+ *
+ * <p>A trigger notices this outage only through the advance of the fence, so it depends on who advances:
+ *
+ * <ul>
+ *   <li>Reactive methods and all of Quarkus's methods advance before the claim. A failed advance is a failed attempt:
+ *       the trigger releases the lock, leaves the period unclaimed, and retries as above.
+ *   <li>Spring's blocking methods on JDBC are fenced by default, even if they send no SQL, so a failed advance must not
+ *       hold them back. The trigger claims the period and runs. If the work then gets no connection, Spring's
+ *       {@code DatabaseWait} waits for the rest of the same time, but keeps the lock and the thread.
+ *   <li>{@code LockedJob} and unfenced methods have no advance. Their work starts on time, and must retry by itself.
+ * </ul>
+ */
 @NullMarked
 package io.reactivelock.recipes.internal;
 

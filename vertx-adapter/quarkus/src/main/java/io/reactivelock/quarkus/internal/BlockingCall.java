@@ -8,7 +8,6 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Mono;
 
 /**
  * Runs a method on the caller's thread, where {@link JtaFence} finds its leases.
@@ -35,11 +34,11 @@ record BlockingCall(
         if (job == null) {
             return lock(locks, 0, body).orElse(null);
         }
-        BlockingJob.Scope<Exception> tryOnce =
-                (request, work) -> client.tryWithLock(request, work).flatMap(result -> result);
-        return new BlockingJob<>(job, tryOnce, lease -> Mono.empty(), locks.request(0), () -> proceed(body))
-                .run()
-                .orElse(null);
+        BlockingJob.Attempt<Exception> attempt = trigger -> client.tryWithLock(
+                        trigger.limit(locks.request(0)),
+                        lease -> BlockingJob.ifClaimed(job, trigger.claim(lease), () -> proceed(body)))
+                .flatMap(result -> result);
+        return new BlockingJob<>(job, attempt).run().orElse(null);
     }
 
     private Optional<Object> lock(CallLocks locks, int index, Callable<?> body) throws Exception {

@@ -6,6 +6,7 @@ import org.springframework.context.SmartLifecycle;
 import org.springframework.context.event.ContextClosedEvent;
 import org.springframework.scheduling.concurrent.ExecutorConfigurationSupport;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /**
  * Base class for the lifecycle of jobs and leaders. Lets running calls finish at shutdown, for up to
@@ -13,6 +14,7 @@ import reactor.core.publisher.Mono;
  */
 public abstract class GracefulLifecycle implements SmartLifecycle, ApplicationListener<ContextClosedEvent> {
     protected final ConfigurableListableBeanFactory beans;
+    private final Sinks.Empty<Void> closing = Sinks.empty();
     private volatile boolean isRunning;
     private volatile boolean isClosing;
 
@@ -34,11 +36,17 @@ public abstract class GracefulLifecycle implements SmartLifecycle, ApplicationLi
         return isClosing;
     }
 
+    /** Completes when the context begins to close. */
+    final Mono<Void> whenClosing() {
+        return closing.asMono();
+    }
+
     @Override
     public void onApplicationEvent(ContextClosedEvent event) {
         if (beans.equals(event.getApplicationContext().getAutowireCapableBeanFactory())) { // not a child context
             isClosing = true;
             onClosing();
+            closing.tryEmitEmpty();
         }
     }
 

@@ -3,21 +3,19 @@ package io.reactivelock.spring.internal.scheduling;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.recipes.internal.CronPeriods;
 import io.reactivelock.recipes.internal.FixedPeriods;
 import io.reactivelock.recipes.internal.JobMethod;
 import io.reactivelock.recipes.internal.Periods;
 import io.reactivelock.recipes.internal.ScheduledJob;
 import io.reactivelock.shared.internal.RunningCalls;
-import io.reactivelock.shared.internal.Texts;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.InstanceName;
 import io.reactivelock.spring.internal.OptionalClasses;
 import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
@@ -32,10 +30,13 @@ import org.springframework.scheduling.support.CronExpression;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.StringUtils;
 import org.springframework.util.StringValueResolver;
+import reactor.core.scheduler.Scheduler;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.Loggers;
 
 /** The schedule of a {@link Locked#oncePerPeriod} method. Used only if {@code reactive-lock-recipes} is present. */
-public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner, JobRetries retries) {
+public record PeriodicJob(
+        Method method, Scheduled trigger, JobMethod runner, JobRetries retries, DatabaseWait databaseWait) {
     private static final boolean HAS_GUARD = OptionalClasses.has("io.reactivelock.fencing.FencingGuard");
 
     /**
@@ -50,7 +51,7 @@ public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner, Jo
             CronZoneResolver zones,
             Supplier<@Nullable ScheduledTaskRegistrar> registrar,
             RunningCalls calls,
-            BooleanSupplier isClosing) {
+            GracefulLifecycle lifecycle) {
         LockClient locks = beans.getBean(LockClient.class);
         StringValueResolver values = new EmbeddedValueResolver(beans);
         Set<Scheduled> triggers =
@@ -65,25 +66,20 @@ public record PeriodicJob(Method method, Scheduled trigger, JobMethod runner, Jo
         }
         Scheduled trigger = triggers.iterator().next();
         Periods periods = periods(trigger, values, zones);
-        ScheduledJob.Host host = new ScheduledJob.Host(instanceName(values), isClosing, PeriodicJob::isTransient);
         if (periods == null) {
             return null;
         }
+        String instance = InstanceName.of(resolve("${spring.application.name:application}", values));
+        ScheduledJob.Host host = new ScheduledJob.Host(instance, lifecycle::isClosing, PeriodicJob::isTransient);
+        Scheduler clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
         ScheduledJob schedule = ScheduledJob.annotated(locks, request, periods, host);
         String name = ClassUtils.getQualifiedMethodName(method);
         return new PeriodicJob(
                 method,
                 trigger,
                 new JobMethod(name, Loggers.getLogger(Locked.class), schedule, calls),
-                new JobRetries(beans, method, trigger.scheduler(), registrar));
-    }
-
-    private static String instanceName(StringValueResolver values) {
-        String application = resolve("${spring.application.name:application}", values);
-        return Texts.excerpt(
-                OptionalClasses.has("io.reactivelock.operate.ClientInfo")
-                        ? ClientInfo.ofThisProcess(application).toString()
-                        : application + " (" + ProcessHandle.current().pid() + ")");
+                new JobRetries(beans, method, trigger.scheduler(), registrar),
+                new DatabaseWait(request, clock, lifecycle.whenClosing()));
     }
 
     private static boolean isTransient(Throwable failure) {

@@ -73,7 +73,7 @@ public final class PeriodicJobRegistry extends GracefulLifecycle implements Sche
         Assert.isTrue(
                 ClassUtils.isPresent("io.reactivelock.recipes.LockedJob", beans.getBeanClassLoader()),
                 "oncePerPeriod needs io.reactivelock:reactive-lock-recipes on the class path");
-        PeriodicJob job = PeriodicJob.of(method, beans, request, zones, () -> tasks, calls, this::isClosing);
+        PeriodicJob job = PeriodicJob.of(method, beans, request, zones, () -> tasks, calls, this);
 
         if (job == null) {
             return null;

@@ -6,6 +6,10 @@
  * {@code JobMethod}, which runs it unless the store has already recorded its period. {@code CatchUpTask} triggers an
  * overdue job at startup.
  *
+ * <p>The tour of {@code io.reactivelock.recipes.internal} explains what a trigger does in an outage. Blocking methods
+ * need two additions here. {@code JobRetries} frees the scheduler's thread while the lock store is down.
+ * {@code DatabaseWait} lets running work wait for a connection while the database is down, and keeps the thread.
+ *
  * <p>{@code GracefulLifecycle} lets running calls finish at shutdown, for both jobs and leaders.
  */
 @NullMarked
