@@ -9,7 +9,6 @@ import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The scenario that runs {@link AdapterCycle}. */
 public final class AdapterScenario implements Scenario {
@@ -25,17 +24,6 @@ public final class AdapterScenario implements Scenario {
     @Override
     public String title() {
         return "Vert.x and Mutiny adapters";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.VERTX1_VS_REACTOR,
-                Metric.VERTX64_VS_REACTOR,
-                Metric.VERTX_SHARED1_VS_REACTOR,
-                Metric.VERTX_SHARED64_VS_REACTOR,
-                Metric.MUTINY1_VS_REACTOR,
-                Metric.MUTINY64_VS_REACTOR);
     }
 
     @Override

@@ -21,7 +21,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.ToLongFunction;
 import reactor.core.publisher.Mono;
@@ -47,11 +46,6 @@ public final class CancelScenario implements Scenario {
     @Override
     public String title() {
         return "Leaks after cancelled acquires";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(Metric.CANCEL_LEAKS);
     }
 
     @Override

@@ -10,7 +10,6 @@ import io.reactivelock.speed.harness.Scenario;
 import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.testservers.EtcdServer;
 import java.util.List;
-import java.util.Set;
 
 /** Measures {@link EtcdSubject} on one server. */
 public final class EtcdScenario implements Scenario {
@@ -35,11 +34,6 @@ public final class EtcdScenario implements Scenario {
     @Override
     public String title() {
         return "Locks in etcd";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(Metric.ETCD1_VS_BARE, Metric.ETCD64_VS_BARE);
     }
 
     @Override

@@ -11,7 +11,6 @@ import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.testservers.ZooKeeperMember;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import org.apache.zookeeper.Version;
 
 /** Measures {@link ZooKeeperSubject} on one server. */
@@ -30,15 +29,6 @@ public final class ZooKeeperScenario implements Scenario {
     @Override
     public String title() {
         return "Locks in ZooKeeper";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.ZOOKEEPER1_VS_BARE,
-                Metric.ZOOKEEPER64_VS_BARE,
-                Metric.ZOOKEEPER1_VS_CURATOR,
-                Metric.ZOOKEEPER64_VS_CURATOR);
     }
 
     @Override

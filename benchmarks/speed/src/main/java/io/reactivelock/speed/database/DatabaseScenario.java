@@ -18,7 +18,6 @@ import io.reactivelock.testservers.PostgresServer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The scenario that runs {@link DatabaseCycle} and {@link Purchases} on its own PostgreSQL server. */
 public final class DatabaseScenario implements Scenario {
@@ -36,18 +35,6 @@ public final class DatabaseScenario implements Scenario {
     @Override
     public String title() {
         return "Locks in PostgreSQL";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.DATABASE_CPU1_VS_BARE,
-                Metric.DATABASE_CPU8_VS_BARE,
-                Metric.DATABASE1_VS_BARE,
-                Metric.DATABASE8_VS_BARE,
-                Metric.DATABASE8_VS_SHEDLOCK,
-                Metric.DATABASE8_VS_SPRING,
-                Metric.DATABASE_PURCHASE_VS_REDIS);
     }
 
     @Override

@@ -20,7 +20,6 @@ import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpProxy;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The scenario that runs {@link FencedWrite} on its own PostgreSQL servers: plain, with fsync, and behind a delay. */
 public final class FencedScenario implements Scenario {
@@ -44,24 +43,6 @@ public final class FencedScenario implements Scenario {
     @Override
     public String title() {
         return "Fenced writes to PostgreSQL";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.FENCED_VS_PLAIN_1,
-                Metric.FENCED_VS_PLAIN_8,
-                Metric.FENCED_FSYNC_VS_PLAIN_1,
-                Metric.FENCED_FSYNC_VS_PLAIN_8,
-                Metric.FENCED_DELAYED_VS_PLAIN_1,
-                Metric.FENCED_DELAYED_VS_PLAIN_8,
-                Metric.FENCED_DELAYED_ROUND_TRIP,
-                Metric.VERTX_FENCED_VS_PLAIN_1,
-                Metric.VERTX_FENCED_VS_PLAIN_8,
-                Metric.ROW_FENCED_VS_PLAIN_1,
-                Metric.ROW_FENCED_VS_PLAIN_8,
-                Metric.VERTX_ROW_FENCED_VS_PLAIN_1,
-                Metric.VERTX_ROW_FENCED_VS_PLAIN_8);
     }
 
     @Override

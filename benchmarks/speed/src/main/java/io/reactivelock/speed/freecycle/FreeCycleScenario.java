@@ -18,7 +18,6 @@ import io.reactivelock.speed.harness.Workload;
 import io.reactivelock.speed.subject.Subject;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 
 /** The scenario that runs {@link FreeCycle}. */
 public final class FreeCycleScenario implements Scenario {
@@ -33,23 +32,6 @@ public final class FreeCycleScenario implements Scenario {
     @Override
     public String title() {
         return "Uncontended lock (acquire and release)";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.FREE1_VS_BARE,
-                Metric.FREE1_VS_REDISSON,
-                Metric.FREE64_VS_BARE,
-                Metric.FREE64_VS_REDISSON,
-                Metric.FREE1024_VS_BARE,
-                Metric.CPU1_VS_BARE,
-                Metric.CPU1_VS_REDISSON,
-                Metric.CPU64_VS_BARE,
-                Metric.CPU64_VS_REDISSON,
-                Metric.BYTES_PER_CYCLE,
-                Metric.BYTES_PER_CYCLE_64,
-                Metric.BYTES_PER_CYCLE_REDISSON);
     }
 
     @Override

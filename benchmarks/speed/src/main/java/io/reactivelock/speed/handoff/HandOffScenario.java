@@ -3,15 +3,12 @@ package io.reactivelock.speed.handoff;
 import io.reactivelock.speed.handoff.HandOffRace.Latencies;
 import io.reactivelock.speed.handoff.HandOffStore.Comparison;
 import io.reactivelock.speed.harness.Bench;
-import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.Ratios;
 import io.reactivelock.speed.harness.Scenario;
 import io.reactivelock.speed.harness.ScenarioResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Set;
-import java.util.stream.Collectors;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
@@ -29,11 +26,6 @@ public record HandOffScenario(HandOffStore store) implements Scenario {
     @Override
     public String title() {
         return "Hand-off latency between two clients of " + store.title();
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return store.comparisons().stream().map(Comparison::key).collect(Collectors.toSet());
     }
 
     @Override

@@ -11,7 +11,9 @@ public interface Scenario {
     String title();
 
     /** Returns the metrics that this scenario must measure. */
-    Set<Metric> metrics();
+    default Set<Metric> metrics() {
+        return Metric.of(name());
+    }
 
     /** Returns whether a quick run includes this scenario by default. */
     default boolean isQuick() {

@@ -18,7 +18,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 
 /** The scenario that runs {@link OneClient}, {@link ManyClients} and {@link DrainedQueue}. */
 public final class HotKeyScenario implements Scenario {
@@ -32,15 +31,6 @@ public final class HotKeyScenario implements Scenario {
     @Override
     public String title() {
         return "Contended lock (hot key)";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.HOT_LOCAL_VS_REDISSON,
-                Metric.HOT_REMOTE_VS_REDISSON,
-                Metric.HOT_REMOTE_EVALSHA_PER_HANDOFF,
-                Metric.HOT_REMOTE_FAIRNESS);
     }
 
     @Override

@@ -24,12 +24,9 @@ import io.reactivelock.testservers.MySqlServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 
 /**
  * The scenario that runs {@link MySqlCycle} and {@link MySqlWrite} on its own MySQL or MariaDB server. The names of its
@@ -65,14 +62,6 @@ public final class MySqlScenario implements Scenario {
     @Override
     public String title() {
         return "Locks and fenced writes in " + product;
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Arrays.stream(Metric.values())
-                .filter(key -> key.name().startsWith(flavour.name() + "_"))
-                .filter(key -> !key.name().contains("_HANDOFF_"))
-                .collect(Collectors.toSet());
     }
 
     private Metric metric(String name) {

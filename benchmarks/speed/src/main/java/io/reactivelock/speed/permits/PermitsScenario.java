@@ -12,7 +12,6 @@ import io.reactivelock.speed.subject.MeasuredLock;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import reactor.core.publisher.Flux;
 
 /** The scenario that runs {@link SharedCycle} and measures the Redis memory per holder. */
@@ -27,16 +26,6 @@ public final class PermitsScenario implements Scenario {
     @Override
     public String title() {
         return "Permits and read locks";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.PERMITS1_VS_LOCK,
-                Metric.PERMITS64_VS_LOCK,
-                Metric.PERMITS_WAITING_VS_REDISSON,
-                Metric.PERMITS_BYTES,
-                Metric.READERS_VS_REDISSON);
     }
 
     @Override

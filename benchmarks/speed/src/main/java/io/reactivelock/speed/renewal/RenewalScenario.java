@@ -14,7 +14,6 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.ToDoubleFunction;
 
 /** The scenario that measures {@link HeldLeases}. Subjects run one at a time, so they do not share the server's CPU. */
@@ -35,11 +34,6 @@ public final class RenewalScenario implements Scenario {
     @Override
     public String title() {
         return "Renewal of held leases";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(Metric.RENEW_CALLS_PER_100_LEASES, Metric.RENEW_LATE, Metric.HEAP_BYTES_PER_LEASE);
     }
 
     @Override

@@ -8,7 +8,6 @@ import io.reactivelock.speed.harness.ScenarioResult;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** The scenario for the rate of a sale in plain JDBC, with our blocking setups and with their rivals. */
 public final class RivalsScenario implements Scenario {
@@ -40,13 +39,6 @@ public final class RivalsScenario implements Scenario {
     @Override
     public String title() {
         return "A blocking sale on " + lineup.product().title() + " compared with other libraries";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Load.TIMED.stream()
-                .flatMap(load -> RIVALS.keySet().stream().map(form -> metric(form, load)))
-                .collect(Collectors.toSet());
     }
 
     private Metric metric(SaleForm form, Load load) {

@@ -5,12 +5,9 @@ import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.Ratios;
 import io.reactivelock.speed.harness.Scenario;
 import io.reactivelock.speed.harness.ScenarioResult;
-import java.util.Collections;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -60,16 +57,6 @@ public final class SaleCountsScenario implements Scenario {
     @Override
     public String title() {
         return "The counts of a sale on " + product.title();
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        Set<Metric> metrics = EnumSet.of(roundTrips);
-        if (product == Product.POSTGRESQL) {
-            Collections.addAll(metrics, Metric.SALE_REDIS_ROUND_TRIPS, Metric.SALE_WAL_SYNCS);
-            WITH_METRICS.forEach(form -> Collections.addAll(metrics, metric(form, COMMITS), metric(form, BYTES)));
-        }
-        return metrics;
     }
 
     private static Metric metric(SaleForm form, String count) {

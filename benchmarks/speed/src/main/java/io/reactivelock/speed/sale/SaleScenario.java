@@ -13,7 +13,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import reactor.core.publisher.Mono;
 
 /**
@@ -92,15 +91,6 @@ public final class SaleScenario implements Scenario {
     @Override
     public String title() {
         return "A guarded sale on " + product.title() + (route == Route.DELAYED ? " with network delay" : "");
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return route == Route.DELAYED
-                ? Set.of(Metric.SALE_DELAYED_ROUND_TRIP)
-                : Load.TIMED.stream()
-                        .flatMap(load -> formsWithKeys().stream().map(form -> metric(form, load)))
-                        .collect(Collectors.toSet());
     }
 
     private List<SaleForm> formsWithKeys() {

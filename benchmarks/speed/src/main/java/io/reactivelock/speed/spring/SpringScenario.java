@@ -8,7 +8,6 @@ import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.harness.Scores;
 import io.reactivelock.speed.harness.Workload;
 import java.util.List;
-import java.util.Set;
 
 /** The scenario that runs {@link LockFormCycle}. */
 public final class SpringScenario implements Scenario {
@@ -22,15 +21,6 @@ public final class SpringScenario implements Scenario {
     @Override
     public String title() {
         return "Overhead of the Spring annotation, meters and observations";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(
-                Metric.LOCKED_VS_WITH_LOCK,
-                Metric.METERS_VS_NONE,
-                Metric.OBSERVATIONS_OFF_VS_NONE,
-                Metric.OBSERVATIONS_VS_NONE);
     }
 
     @Override

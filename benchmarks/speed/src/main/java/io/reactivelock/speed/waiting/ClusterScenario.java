@@ -5,7 +5,6 @@ import io.reactivelock.speed.harness.Metric;
 import io.reactivelock.speed.harness.Scenario;
 import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.subject.Subject;
-import java.util.Set;
 
 /** The scenario that measures 10,000 {@link ClusterWaiters}. */
 public final class ClusterScenario implements Scenario {
@@ -19,11 +18,6 @@ public final class ClusterScenario implements Scenario {
     @Override
     public String title() {
         return "Cost of idle waiters in a Redis Cluster";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(Metric.WAIT_CLUSTER_CALLS_10K);
     }
 
     /** Returns false: the measurement spans several lease times. */

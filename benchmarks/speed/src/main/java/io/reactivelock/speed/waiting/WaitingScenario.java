@@ -7,7 +7,6 @@ import io.reactivelock.speed.harness.Scenario;
 import io.reactivelock.speed.harness.ScenarioResult;
 import io.reactivelock.speed.subject.Subject;
 import java.util.Locale;
-import java.util.Set;
 
 /** The scenario that measures {@link SilentWaiters} with 10,000 and 50,000 waiters. */
 public final class WaitingScenario implements Scenario {
@@ -22,11 +21,6 @@ public final class WaitingScenario implements Scenario {
     @Override
     public String title() {
         return "Cost of idle waiters";
-    }
-
-    @Override
-    public Set<Metric> metrics() {
-        return Set.of(Metric.WAIT_CALLS_10K, Metric.WAIT_CPU_10K, Metric.WAIT_CALLS_50K, Metric.WAIT_FREE_CYCLE);
     }
 
     /** Returns false: the measurement spans several lease times and takes minutes. */
