@@ -161,9 +161,13 @@ public final class QuorumLockBackend implements LockBackend {
         members.all().forEach(member -> member.start(scheduler));
     }
 
+    /**
+     * Completes when a majority has connected, and fails when a majority has failed. Only the members' own timeouts
+     * limit the wait, because connecting takes much longer than one reply.
+     */
     @Override
     public Mono<Void> connect() {
-        return Mono.defer(() -> members.agree("connect", QuorumMember::connect)).then();
+        return members.connect();
     }
 
     /** Completes when a majority has answered. */

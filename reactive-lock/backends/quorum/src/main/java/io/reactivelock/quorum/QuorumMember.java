@@ -24,7 +24,7 @@ import reactor.util.retry.Retry;
 
 /**
  * One server of the quorum. A call starts at once and continues even if its caller stops waiting. The caller gets an
- * answer or a failure within the reply timeout.
+ * answer or a failure within the reply timeout, except from {@link #connect}.
  *
  * <p>The votes and releases of one holder are sent in sequence, each after the reply to the previous call. A release
  * therefore never overtakes a vote, and a server that was silent for long keeps no vote (A3).
@@ -152,8 +152,9 @@ final class QuorumMember {
         return ask("ping", () -> backend.ping().thenReturn(true));
     }
 
+    /** Has no reply timeout, because a connection takes several round trips, and loads classes in a new JVM. */
     Mono<MemberReply<Boolean>> connect() {
-        return ask("connect", () -> backend.connect().thenReturn(true));
+        return asReply(CallOrder.send(() -> answered(backend.connect().thenReturn(true))));
     }
 
     <T> Mono<MemberReply<T>> ask(String name, Supplier<Mono<T>> question) {
@@ -176,13 +177,15 @@ final class QuorumMember {
     }
 
     private <T> Mono<MemberReply<T>> reply(String name, Mono<T> call) {
-        return call.map(answer -> new MemberReply<>(this, answer, null))
-                .timeout(replyTimeout, Mono.error(() -> silent(name)), scheduler)
-                .onErrorResume(e -> {
-                    MemberReply<T> failed = new MemberReply<>(this, null, e);
-                    answering = failed.isRefused();
-                    return Mono.just(failed);
-                });
+        return asReply(call.timeout(replyTimeout, Mono.error(() -> silent(name)), scheduler));
+    }
+
+    private <T> Mono<MemberReply<T>> asReply(Mono<T> call) {
+        return call.map(answer -> new MemberReply<>(this, answer, null)).onErrorResume(e -> {
+            MemberReply<T> failed = new MemberReply<>(this, null, e);
+            answering = failed.isRefused();
+            return Mono.just(failed);
+        });
     }
 
     private LockBackendException silent(String name) {

@@ -1,5 +1,6 @@
 package io.reactivelock.quorum;
 
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -56,6 +57,24 @@ record QuorumMembers(List<QuorumMember> all) {
             return count(replies, false) > spare()
                     ? Mono.just(false)
                     : Mono.error(MemberReply.noMajority(lockName, replies, spare()));
+        });
+    }
+
+    /** Ends as soon as a majority has connected or has failed. The other servers continue to connect. */
+    Mono<Void> connect() {
+        return Mono.defer(() -> {
+            List<MemberReply<Boolean>> replies = new ArrayList<>();
+            return Flux.merge(
+                            Flux.fromIterable(
+                                    all.stream().map(QuorumMember::connect).toList()),
+                            all.size())
+                    .doOnNext(replies::add)
+                    .map(reply -> count(replies, true))
+                    .takeUntil(connected -> connected >= majority() || replies.size() - connected > spare())
+                    .last()
+                    .flatMap(connected -> connected >= majority()
+                            ? Mono.empty()
+                            : Mono.error(MemberReply.noMajority("connect", replies, spare())));
         });
     }
 
