@@ -17,6 +17,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 
@@ -34,6 +35,8 @@ final class RedisErrors {
             "the Cluster does not serve this slot now; try again, and see CLUSTER INFO";
     private static final String REPLICA =
             "this Redis is a replica; locks need the master: give the address of the master, or of the sentinels";
+    private static final String SENTINEL_CREDENTIALS =
+            "a sentinel refused the login; the password in a URI is only for the master, so set the sentinels' credentials on each of RedisURI.getSentinels(), or in spring.data.redis.sentinel.password";
     private static final String NOT_CONNECTED = "Currently not connected";
 
     /** The code of an error reply. Redis 6 puts the script's line number before it, and proxies may add ERR. */
@@ -44,6 +47,8 @@ final class RedisErrors {
 
     private static final Set<String> WITHOUT_GRANT =
             Set.of("FOREIGNKEY", "WRONGTYPE", "LIMIT", "TOKENOVERFLOW", "CROSSSLOT");
+
+    private static final Set<String> LOGIN_FAILURES = Set.of("NOAUTH", "WRONGPASS");
 
     private RedisErrors() {}
 
@@ -100,7 +105,14 @@ final class RedisErrors {
             return known;
         }
         RedisCommandExecutionException reply = reply(failure);
-        Outcome outcome = reply == null ? ofFailure(failure) : ofReply(Objects.toString(reply.getMessage(), ""));
+        Outcome outcome;
+        if (reply == null) {
+            outcome = ofFailure(failure);
+        } else if (LOGIN_FAILURES.contains(code(reply.getMessage())) && isFromSentinel(failure)) {
+            outcome = new Outcome(Kind.PERMANENT, SENTINEL_CREDENTIALS);
+        } else {
+            outcome = ofReply(Objects.toString(reply.getMessage(), ""));
+        }
         return new LockBackendException(
                 lockName, outcome.kind, outcome.hint + " (" + FailureText.of(server, failure) + ")", failure);
     }
@@ -119,6 +131,12 @@ final class RedisErrors {
             }
         }
         return null;
+    }
+
+    /** Lettuce marks a failure at a sentinel by its text only. */
+    private static boolean isFromSentinel(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
+                .anyMatch(cause -> Objects.toString(cause.getMessage(), "").contains("Redis Sentinel"));
     }
 
     /** Lettuce marks its own refusals by their text only. After any other failure, the command may have run. */
@@ -156,6 +174,10 @@ final class RedisErrors {
         }
         if (cause instanceof SSLException) {
             return "TLS failed: see that both sides use it, and that the client trusts the certificate";
+        }
+        String message = Objects.toString(cause.getMessage(), "");
+        if (message.contains("Connection reset") || message.contains("closed prematurely")) {
+            return "the server closed the connection: check that it is running, and use rediss:// if it requires TLS";
         }
         return cause instanceof RedisCommandTimeoutException
                 ? "a server is there, but does not answer: see that both sides use TLS, or neither"

@@ -63,6 +63,20 @@ class RedisMessagesTest {
         }
     }
 
+    /** The login fails before the first Sentinel command, so an ordinary server can take the sentinel's place. */
+    @Test
+    void explainsThatSentinelsNeedTheirOwnPassword() {
+        try (RedisServer sentinel = RedisServer.start("requirepass " + SECRET)) {
+            String uri = "redis-sentinel://" + SECRET + "@" + sentinel.host() + ":" + sentinel.port() + "#main";
+            RedisURI wrong = RedisURI.create(uri);
+            wrong.getSentinels().forEach(each -> each.setAuthentication("another"));
+
+            assertThat(List.of(message(RedisLockBackend.create(uri)), message(RedisLockBackend.create(wrong))))
+                    .allSatisfy(text ->
+                            assertThat(text).contains("RedisURI.getSentinels()").doesNotContain(SECRET));
+        }
+    }
+
     @Test
     void namesAMissingPermission() {
         try (RedisServer server = RedisServer.start("user default on nopass ~* &* +@all -evalsha")) {

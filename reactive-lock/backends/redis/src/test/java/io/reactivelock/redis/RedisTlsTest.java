@@ -131,6 +131,18 @@ class RedisTlsTest {
     }
 
     @Test
+    @DisplayName("a URI without TLS gets the advice to use rediss://")
+    void suggestsTlsForAPlainUri() {
+        RedisLockBackend backend = RedisLockBackend.create(uri.replace("rediss:", "redis:"));
+
+        StepVerifier.create(backend.connect())
+                .expectErrorSatisfies(e -> assertThat(e).hasMessageContaining("use rediss:// if it requires TLS"))
+                .verify(PATIENCE);
+
+        backend.close().block(PATIENCE);
+    }
+
+    @Test
     @DisplayName("an untrusted server gets no command")
     void sendsNoCommandToAnUntrustedServer() {
         RedisLockBackend backend = RedisLockBackend.create(uri);
