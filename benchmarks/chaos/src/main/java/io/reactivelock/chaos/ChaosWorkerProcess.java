@@ -1,14 +1,12 @@
 package io.reactivelock.chaos;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import reactor.core.publisher.Mono;
 
@@ -32,9 +30,7 @@ final class ChaosWorkerProcess implements AutoCloseable {
 
     static ChaosWorkerProcess start(WorkerSetting setting) {
         try {
-            Process process = new ProcessBuilder(commandLine(setting))
-                    .redirectError(Redirect.INHERIT)
-                    .start();
+            Process process = command(setting).redirectError(Redirect.INHERIT).start();
             Process sentry = new ProcessBuilder("sh", "-c", SENTRY, "sentry", Long.toString(process.pid()))
                     .redirectOutput(Redirect.DISCARD)
                     .redirectError(Redirect.DISCARD)
@@ -49,19 +45,14 @@ final class ChaosWorkerProcess implements AutoCloseable {
         }
     }
 
-    private static List<String> commandLine(WorkerSetting setting) {
-        List<String> line = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                MARK + setting.process(),
-                "-Xmx96m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+ExitOnOutOfMemoryError"));
+    private static ProcessBuilder command(WorkerSetting setting) {
+        Jvm jvm = Jvm.running(ChaosWorker.class)
+                .options(MARK + setting.process(), "-Xmx96m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .options("-XX:+ExitOnOutOfMemoryError");
         if (Runtime.version().feature() >= 24) {
-            line.add("--enable-native-access=ALL-UNNAMED");
+            jvm = jvm.options("--enable-native-access=ALL-UNNAMED");
         }
-        line.addAll(List.of("-cp", System.getProperty("java.class.path"), ChaosWorker.class.getName(), setting.text()));
-        return line;
+        return jvm.arguments(setting.text()).command();
     }
 
     long pid() {

@@ -4,9 +4,9 @@ import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.polling;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -23,17 +23,10 @@ class ChaosSurvivorsTest {
     @Test
     @DisplayName("leaves no worker, stopped or not, and no server behind")
     void leavesNoWorkerAndNoServerBehind() throws Exception {
-        Process run = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-Xmx256m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Chaos.class.getName(),
-                        "--minutes=5",
-                        "--topology=standalone",
-                        "--processes=" + PROCESSES)
+        Process run = Jvm.running(Chaos.class)
+                .options("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .arguments("--minutes=5", "--topology=standalone", "--processes=" + PROCESSES)
+                .command()
                 .redirectOutput(Redirect.DISCARD)
                 .redirectError(Redirect.DISCARD)
                 .start();

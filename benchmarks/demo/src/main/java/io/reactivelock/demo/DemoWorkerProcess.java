@@ -1,15 +1,13 @@
 package io.reactivelock.demo;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
@@ -55,9 +53,7 @@ final class DemoWorkerProcess implements AutoCloseable {
      */
     static DemoWorkerProcess start(int number) {
         try {
-            Process process = new ProcessBuilder(commandLine(number))
-                    .redirectError(Redirect.INHERIT)
-                    .start();
+            Process process = command(number).redirectError(Redirect.INHERIT).start();
             DemoWorkerProcess worker = new DemoWorkerProcess(number, process);
             Thread reader = new Thread(worker::readEvents, "worker-" + number);
             reader.setDaemon(true);
@@ -68,18 +64,13 @@ final class DemoWorkerProcess implements AutoCloseable {
         }
     }
 
-    private static List<String> commandLine(int number) {
-        List<String> line = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                MARK + number,
-                "-Xmx128m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1"));
+    private static ProcessBuilder command(int number) {
+        Jvm jvm = Jvm.running(DemoWorker.class)
+                .options(MARK + number, "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
         if (Runtime.version().feature() >= 24) {
-            line.add("--enable-native-access=ALL-UNNAMED");
+            jvm = jvm.options("--enable-native-access=ALL-UNNAMED");
         }
-        line.addAll(List.of("-cp", System.getProperty("java.class.path"), DemoWorker.class.getName()));
-        return line;
+        return jvm.command();
     }
 
     /** Returns the number shown in messages. */

@@ -4,12 +4,11 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LeaderElection;
 import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.lang.ProcessBuilder.Redirect;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import reactor.util.retry.Retry;
 
 /** The main class of a candidate process. It exits when its standard input ends, so it never outlives its parent. */
@@ -36,19 +35,10 @@ final class LeaderCandidate {
 
     static Process start(String name, String redis, String postgres, Duration lease) {
         try {
-            return new ProcessBuilder(List.of(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-Xmx128m",
-                            "-XX:+UseSerialGC",
-                            "-XX:TieredStopAtLevel=1",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            LeaderCandidate.class.getName(),
-                            name,
-                            redis,
-                            postgres,
-                            Long.toString(lease.toMillis())))
+            return Jvm.running(LeaderCandidate.class)
+                    .options("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                    .arguments(name, redis, postgres, Long.toString(lease.toMillis()))
+                    .command()
                     .redirectOutput(Redirect.DISCARD)
                     .redirectError(Redirect.DISCARD)
                     .start();

@@ -3,12 +3,12 @@ package io.reactivelock.demo;
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -45,13 +45,9 @@ class DemoSurvivorsTest {
     }
 
     private static void assertNothingSurvives(Consumer<ProcessHandle> end) throws Exception {
-        Process demo = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Demo.class.getName())
+        Process demo = Jvm.running(Demo.class)
+                .options("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .command()
                 .redirectErrorStream(true)
                 .start();
         try {

@@ -2,12 +2,12 @@ package io.reactivelock.network;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -47,21 +47,16 @@ final class Client {
 
     /** Returns when the applications have started, so that two hosts do not compete for the processors meanwhile. */
     static Client start(Host host, Addresses addresses, String classPath, Path home) {
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx512m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:-UsePerfData",
-                "-Djdk.net.hosts.file=" + hostsFile(home),
-                "-Dorg.slf4j.simpleLogger.showDateTime=true",
-                "-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.S",
-                "-cp",
-                classPath,
-                Applications.class.getName(),
-                host.toString()));
-        command.addAll(addresses.words());
-        Client client = new Client(host, host.talkTo("applications", command));
+        Jvm jvm = Jvm.running(Applications.class)
+                .options("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData")
+                .options("-Djdk.net.hosts.file=" + hostsFile(home))
+                .options("-Dorg.slf4j.simpleLogger.showDateTime=true")
+                .options("-Dorg.slf4j.simpleLogger.dateTimeFormat=HH:mm:ss.S")
+                .classPath(classPath)
+                .arguments(host.toString())
+                .arguments(addresses.words().toArray(String[]::new));
+        Client client =
+                new Client(host, host.talkTo("applications", jvm.command().command()));
         Thread reader =
                 new Thread(() -> client.process.inputReader(UTF_8).lines().forEach(client::note), "client " + host);
         reader.setDaemon(true);

@@ -1,11 +1,11 @@
 package io.reactivelock.network;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,18 +125,12 @@ final class NetworkChaos implements Callable<Integer> {
 
     private int startInside() throws IOException {
         Path home = Files.createTempDirectory("benchmarks-network-");
-        List<String> java = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-XX:-UsePerfData", // its file is named after the process id, which repeats in each namespace
-                "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
-                "-D" + HOME + "=" + home,
-                "-cp",
-                System.getProperty("java.class.path"),
-                NetworkChaos.class.getName()));
-        java.addAll(command.commandLine().getParseResult().originalArgs());
-        Process inside = new ProcessBuilder(Namespaces.around(java))
+        Jvm jvm = Jvm.running(NetworkChaos.class)
+                .options("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .options("-XX:-UsePerfData") // its file is named after the process id, which repeats in each namespace
+                .options("-Dorg.slf4j.simpleLogger.defaultLogLevel=warn", "-D" + HOME + "=" + home)
+                .arguments(command.commandLine().getParseResult().originalArgs().toArray(String[]::new));
+        Process inside = new ProcessBuilder(Namespaces.around(jvm.command().command()))
                 .redirectErrorStream(true)
                 .start();
         Thread stop = new Thread(inside::destroyForcibly);

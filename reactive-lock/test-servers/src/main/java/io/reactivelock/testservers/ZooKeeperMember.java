@@ -1,6 +1,7 @@
 package io.reactivelock.testservers;
 
 import io.reactivelock.testservers.TcpFaults.Cut;
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -55,16 +56,11 @@ public final class ZooKeeperMember implements AutoCloseable {
                 4lw.commands.whitelist=*
                 %s
                 """.formatted(data, port, HOST, servers));
-        List<String> command = List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx96m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                absoluteClassPath(),
-                "org.apache.zookeeper.server.quorum.QuorumPeerMain",
-                settings.toString());
-        process = new ServerProcess(port, directory, command, environment);
+        Jvm jvm = Jvm.running("org.apache.zookeeper.server.quorum.QuorumPeerMain")
+                .options("-Xmx96m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .classPath(absoluteClassPath())
+                .arguments(settings.toString());
+        process = new ServerProcess(port, directory, jvm.command().command(), environment);
     }
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.testservers;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -57,7 +58,7 @@ class PortsTest {
 
     @Test
     void reservesAPortAgainstOtherJvms() throws IOException, InterruptedException {
-        Process other = OtherJvm.start(PortOwner.class);
+        Process other = Jvm.running(PortOwner.class).start();
         try {
             int port = Integer.parseInt(other.inputReader().readLine());
 

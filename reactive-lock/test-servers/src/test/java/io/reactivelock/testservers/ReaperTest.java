@@ -2,6 +2,7 @@ package io.reactivelock.testservers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -33,7 +34,7 @@ class ReaperTest {
     @ValueSource(booleans = {false, true})
     @DisplayName("A server and its child die with a JVM that is killed, and leave no directory")
     void endsTheServerOfAKilledJvm(boolean withDescendants) throws Exception {
-        Process jvm = OtherJvm.start(ServerOwner.class);
+        Process jvm = startUnwatched(ServerOwner.class);
         BufferedReader output = new BufferedReader(new InputStreamReader(jvm.getInputStream(), StandardCharsets.UTF_8));
         List<ProcessHandle> server = Stream.of(output.readLine(), output.readLine())
                 .map(pid -> ProcessHandle.of(Long.parseLong(pid)).orElseThrow())
@@ -53,13 +54,21 @@ class ReaperTest {
     @Test
     @DisplayName("A test's own process dies with a JVM that is killed, even if that process is stopped")
     void endsAStoppedProcessOfAKilledJvm() throws Exception {
-        Process jvm = OtherJvm.start(ProcessOwner.class);
+        Process jvm = startUnwatched(ProcessOwner.class);
         long pid = Long.parseLong(jvm.inputReader(StandardCharsets.UTF_8).readLine());
         ProcessHandle process = ProcessHandle.of(pid).orElseThrow();
 
         jvm.destroyForcibly().waitFor();
 
         assertThat(process.onExit()).succeedsWithin(PATIENCE);
+    }
+
+    /** The watchdog of this JVM could hide a fault in the watchdog of the other one. */
+    private static Process startUnwatched(Class<?> main) throws IOException {
+        return Jvm.running(main)
+                .command()
+                .redirectError(ProcessBuilder.Redirect.INHERIT)
+                .start();
     }
 
     @Test

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIOException;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,7 +26,8 @@ class StartupProblemsTest {
     void startsRedisInATemporaryFolderWithASpace() throws IOException {
         Path spaced = Files.createDirectory(folder.resolve("My Files"));
 
-        assertThat(output(StartRedis.class, "-Djava.io.tmpdir=" + spaced)).contains("embedded, 127.0.0.1");
+        assertThat(output(Jvm.running(StartRedis.class).options("-Djava.io.tmpdir=" + spaced)))
+                .contains("embedded, 127.0.0.1");
     }
 
     @Test
@@ -45,12 +47,12 @@ class StartupProblemsTest {
                 .filter(entry -> !entry.contains("embedded-postgres-binaries"))
                 .collect(Collectors.joining(File.pathSeparator));
 
-        assertThat(output(StartPostgres.class, "-cp", classPath))
+        assertThat(output(Jvm.running(StartPostgres.class).classPath(classPath)))
                 .containsPattern("add the test dependency io.zonky.test.postgres:embedded-postgres-binaries-\\w+-\\w+");
     }
 
-    private static String output(Class<?> main, String... options) throws IOException {
-        return new String(OtherJvm.start(main, options).getInputStream().readAllBytes(), UTF_8);
+    private static String output(Jvm jvm) throws IOException {
+        return new String(jvm.start().getInputStream().readAllBytes(), UTF_8);
     }
 
     static final class StartRedis {

@@ -2,11 +2,11 @@ package io.reactivelock.speed.harness;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 
 /** The JVM of a subject. Its program reads one request from each line of its input, and is idle between them. */
@@ -36,14 +36,9 @@ public final class SubjectJvm implements AutoCloseable {
      * @param flags further options for the JVM
      */
     public SubjectJvm(Class<?> program, Path log, String... flags) {
-        List<String> command = new ArrayList<>();
-        command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-        command.addAll(FLAGS);
-        command.addAll(List.of(flags));
-        command.addAll(List.of("-cp", System.getProperty("java.class.path"), program.getName()));
+        Jvm jvm = Jvm.running(program).options(FLAGS.toArray(String[]::new)).options(flags);
         try {
-            this.process =
-                    new ProcessBuilder(command).redirectError(log.toFile()).start();
+            this.process = jvm.command().redirectError(log.toFile()).start();
         } catch (IOException e) {
             throw new BenchmarkException("Cannot start a JVM: " + e, e);
         }

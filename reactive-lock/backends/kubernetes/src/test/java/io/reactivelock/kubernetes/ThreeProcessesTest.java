@@ -9,11 +9,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.reactivelock.testservers.KubernetesExtension;
-import io.reactivelock.testservers.Orphans;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.TcpProxy;
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -132,25 +131,14 @@ class ThreeProcessesTest {
     }
 
     private Process start(int index, boolean guarded) throws IOException {
-        Process candidate = new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        Candidate.class.getName(),
-                        Integer.toString(index),
-                        RedisServer.shared().uri(),
-                        key,
-                        Boolean.toString(guarded),
-                        "https://127.0.0.1:" + networks.get(index).port(),
-                        namespace.name,
-                        namespace.server.caFile().toString(),
-                        namespace.token)
+        Jvm jvm = Jvm.running(Candidate.class)
+                .options("-XX:TieredStopAtLevel=1")
+                .arguments(Integer.toString(index), RedisServer.shared().uri(), key, Boolean.toString(guarded))
+                .arguments("https://127.0.0.1:" + networks.get(index).port(), namespace.name)
+                .arguments(namespace.server.caFile().toString(), namespace.token);
+        return Jvm.start(jvm.command()
                 .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        Orphans.prevent(candidate.toHandle()); // a stopped candidate does not notice the end of its input
-        return candidate;
+                .redirectError(ProcessBuilder.Redirect.INHERIT));
     }
 
     /** Keeps the start of a JVM out of the wait for a leader. */

@@ -1,6 +1,7 @@
 package io.reactivelock.inbox;
 
 import io.r2dbc.spi.ConnectionFactories;
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
@@ -15,21 +16,11 @@ final class DyingConsumer {
 
     static Process start(Queues queues, String queue, String database, Protection protection, Path log)
             throws IOException {
-        return new ProcessBuilder(
-                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                        "-XX:TieredStopAtLevel=1",
-                        "-XX:+UseSerialGC",
-                        "-cp",
-                        System.getProperty("java.class.path"),
-                        DyingConsumer.class.getName(),
-                        queues instanceof KafkaQueues ? "kafka" : "rabbitmq",
-                        String.valueOf(queues.port()),
-                        queue,
-                        database,
-                        protection.name())
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        Jvm jvm = Jvm.running(DyingConsumer.class)
+                .options("-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .arguments(queues instanceof KafkaQueues ? "kafka" : "rabbitmq", String.valueOf(queues.port()))
+                .arguments(queue, database, protection.name());
+        return Jvm.start(jvm.command().redirectErrorStream(true).redirectOutput(log.toFile()));
     }
 
     public static void main(String[] args) throws Exception {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.PostgresExtension;
+import io.reactivelock.testservers.internal.Jvm;
 import io.reactivelock.vertx.idempotency.Customer.Reply;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -15,7 +16,6 @@ import io.vertx.ext.web.Router;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
 import java.util.Objects;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
@@ -63,18 +63,10 @@ class KilledInstanceTest {
         @DisplayName("R1: after kill -9, a retry on another instance leaves one payment")
         void paysOnce(Moment moment) throws IOException, InterruptedException {
             boolean committed = moment == Moment.BETWEEN_COMMIT_AND_RESPONSE;
-            Process child = new ProcessBuilder(
-                            Path.of(System.getProperty("java.home"), "bin", "java")
-                                    .toString(),
-                            "-XX:TieredStopAtLevel=1",
-                            "-cp",
-                            System.getProperty("java.class.path"),
-                            Instance.class.getName(),
-                            shop.uri(),
-                            sale,
-                            moment.name())
-                    .redirectErrorStream(true)
-                    .start();
+            Jvm jvm = Jvm.running(Instance.class)
+                    .options("-XX:TieredStopAtLevel=1")
+                    .arguments(shop.uri(), sale, moment.name());
+            Process child = Jvm.start(jvm.command().redirectErrorStream(true));
             Future<Reply> lost;
             try (BufferedReader output = child.inputReader(UTF_8)) {
                 lost = new Customer(vertx, Integer.parseInt(read(output, "port ")), HttpVersion.HTTP_1_1).post("k");

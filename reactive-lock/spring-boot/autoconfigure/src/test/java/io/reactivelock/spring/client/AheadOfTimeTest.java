@@ -3,11 +3,11 @@ package io.reactivelock.spring.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testservers.RedisServer;
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
@@ -121,18 +121,11 @@ class AheadOfTimeTest {
 
     private String run(Path classes, String... arguments) throws IOException, InterruptedException {
         Path log = folder.resolve("log");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-Dspring.aot.enabled=true",
-                "-classpath",
-                classes + separator() + CLASS_PATH,
-                PreparedApplication.class.getName()));
-        command.addAll(List.of(arguments));
-        Process application = new ProcessBuilder(command)
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
+        Jvm jvm = Jvm.running(PreparedApplication.class)
+                .options("-XX:TieredStopAtLevel=1", "-Dspring.aot.enabled=true")
+                .classPath(classes + separator() + CLASS_PATH)
+                .arguments(arguments);
+        Process application = Jvm.start(jvm.command().redirectErrorStream(true).redirectOutput(log.toFile()));
         boolean ended = application.waitFor(2, TimeUnit.MINUTES);
         application.destroyForcibly();
         String output = Files.readString(log);

@@ -1,14 +1,11 @@
 package io.reactivelock.spring.example;
 
-import io.reactivelock.testservers.Orphans;
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
@@ -30,22 +27,13 @@ final class ShopProcess implements AutoCloseable {
     }
 
     static ShopProcess start(int port, Map<String, String> settings, Redirect output) {
-        List<String> line = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx256m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                System.getProperty("java.class.path"),
-                ShopApplication.class.getName(),
-                "--server.port=" + port));
-        settings.forEach((name, value) -> line.add("--" + name + "=" + value));
+        ProcessBuilder java = Jvm.running(ShopApplication.class)
+                .options("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .arguments("--server.port=" + port)
+                .command();
+        settings.forEach((name, value) -> java.command().add("--" + name + "=" + value));
         try {
-            Process process = new ProcessBuilder(line)
-                    .redirectOutput(output)
-                    .redirectError(output)
-                    .start();
-            Orphans.prevent(process.toHandle());
+            Process process = Jvm.start(java.redirectOutput(output).redirectError(output));
             return new ShopProcess(process, port);
         } catch (IOException e) {
             throw new UncheckedIOException("could not start the shop process", e);

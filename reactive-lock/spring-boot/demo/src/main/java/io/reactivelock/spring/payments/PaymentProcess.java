@@ -1,13 +1,11 @@
 package io.reactivelock.spring.payments;
 
 import io.reactivelock.testservers.PostgresServer;
+import io.reactivelock.testservers.internal.Jvm;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import reactor.core.publisher.Mono;
 
@@ -42,26 +40,21 @@ final class PaymentProcess implements AutoCloseable {
      * @param databasePort the port of the server, or of a proxy in front of it
      */
     static PaymentProcess start(String name, PostgresServer postgres, int databasePort, String... settings) {
-        List<String> line = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-Xmx128m",
-                "-XX:+UseSerialGC",
-                "-XX:TieredStopAtLevel=1",
-                "--enable-native-access=ALL-UNNAMED",
-                "-cp",
-                System.getProperty("java.class.path"),
-                PaymentProcess.class.getName(),
-                "--server.address=127.0.0.1",
-                "--server.port=0",
-                "--spring.r2dbc.url=r2dbc:postgresql://%s:%d/%s?applicationName=%s"
-                        .formatted(postgres.host(), databasePort, postgres.database(), name),
-                "--spring.r2dbc.username=" + postgres.username(),
-                "--spring.r2dbc.password=" + postgres.password(),
-                "--spring.r2dbc.pool.max-size=30"));
-        line.addAll(List.of(settings));
+        Jvm jvm = Jvm.running(PaymentProcess.class)
+                .options(
+                        "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "--enable-native-access=ALL-UNNAMED")
+                .arguments(
+                        "--server.address=127.0.0.1",
+                        "--server.port=0",
+                        "--spring.r2dbc.url=r2dbc:postgresql://%s:%d/%s?applicationName=%s"
+                                .formatted(postgres.host(), databasePort, postgres.database(), name),
+                        "--spring.r2dbc.username=" + postgres.username(),
+                        "--spring.r2dbc.password=" + postgres.password(),
+                        "--spring.r2dbc.pool.max-size=30")
+                .arguments(settings);
         try {
-            PaymentProcess instance = new PaymentProcess(
-                    name, new ProcessBuilder(line).redirectErrorStream(true).start());
+            PaymentProcess instance =
+                    new PaymentProcess(name, Jvm.start(jvm.command().redirectErrorStream(true)));
             Thread reader = new Thread(instance::readOutput, "output of " + name);
             reader.setDaemon(true);
             reader.start();

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.spring.payments.PaymentClient.Content;
 import io.reactivelock.spring.payments.PaymentDatabase.Gate;
-import io.reactivelock.testservers.Orphans;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
@@ -246,8 +245,6 @@ class PaymentCrashTest {
                     "paused-after-write", sendUpTo(written, "paused-after-write", instance.port()),
                     "paused-after-key", sendUpTo(keyed, "paused-after-key", instance.port()));
             Map<String, HttpResponse<String>> takenOver = new HashMap<>();
-            // A paused instance does not notice the end of its input.
-            Orphans.prevent(ProcessHandle.of(instance.pid()).orElseThrow());
             signal("STOP");
             try {
                 paused.keySet().forEach(PaymentCrashTest::assertStillRunning);
