@@ -61,8 +61,8 @@ public @interface Locked {
     /**
      * Runs a {@code @Scheduled} method at most once per period across all instances. A period lasts from one {@code
      * cron} time to the next, or from one multiple of {@code every} since the epoch to the next. Later calls in a
-     * period are skipped, and so is a call that finds the lock held. If the schedule is {@code off}, the lock is an
-     * ordinary one.
+     * period are skipped, and so is a call that finds the lock held. If the schedule is {@code off} or the scheduler
+     * is disabled, the lock is an ordinary one.
      *
      * @return whether to limit the method to one run per period
      */
