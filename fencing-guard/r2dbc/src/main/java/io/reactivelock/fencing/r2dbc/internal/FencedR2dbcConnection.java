@@ -211,10 +211,26 @@ final class FencedR2dbcConnection {
         Mono<Void> rollback = unlessClosed(Mono.defer(() -> {
             controller.markDemarcated();
             pendingRollbacks.incrementAndGet();
-            return enqueue(() -> Mono.defer(controller::rollBack).doOnTerminate(pendingRollbacks::decrementAndGet));
+            return enqueue(() -> Mono.defer(() -> OptionalSteps.then(stopLostWork(), controller::rollBack))
+                    .doOnTerminate(pendingRollbacks::decrementAndGet));
         }));
         // The application's cleanup may still roll back after closeAfterCancel, and must not fail then.
         return Mono.defer(() -> isCancelled ? closing : rollback);
+    }
+
+    /**
+     * Stops a statement that would delay a framework's rollback after the end of a lease, and keep its row locks. The
+     * connection is then discarded at its close, because a late cancel request could hit another user's statement. (B7)
+     */
+    private Mono<Void> stopLostWork() {
+        if (!isManagedByFramework
+                || !controller.isInTransaction()
+                || controller.barrier().isIdle()
+                || !leases.hasEnded()) {
+            return Mono.empty();
+        }
+        controller.markSuspect();
+        return controller.stopStatement();
     }
 
     /** Emits false once closed, because r2dbc-mariadb 1.4 reports a connection as valid until the server closes it. */
