@@ -44,6 +44,12 @@
   <dependencies>
     <dependency>
       <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-conformance</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
       <artifactId>vertx-adapter-pg-guard</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

@@ -1,0 +1,147 @@
+package io.reactivelock.conformance;
+
+import static java.util.Objects.requireNonNull;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import java.sql.SQLException;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
+
+/** A row and the lock of the same name, with the steps that change it and the other holders that compete for it. */
+final class Account {
+    /** The amount that a successor deposits. The subject deposits 1. */
+    static final long SUCCESSORS_DEPOSIT = 100;
+
+    /** Each account starts above all earlier ones, above the floor of a cleanup, and above the store's clock. */
+    private static final AtomicLong FIRST_TOKEN = new AtomicLong(1L << 54);
+
+    private final Fixture fixture;
+    private final Bank bank;
+    private final String name;
+    private final FencingToken predecessor;
+    private final FencingToken successor;
+
+    /** The balance that {@link #read} has seen last. */
+    private final AtomicLong seen = new AtomicLong();
+
+    Account(Fixture fixture, String prefix) {
+        this.fixture = fixture;
+        this.bank = fixture.bank;
+        this.name = prefix + UUID.randomUUID();
+        LockRequest first = LockRequest.of(name)
+                .leaseTime(Patience.LIMIT)
+                .waitTime(Patience.LIMIT)
+                .tokenAbove(FIRST_TOKEN.addAndGet(1_000_000));
+        Lease lease = requireNonNull(fixture.locks.acquire(first).block(Patience.LIMIT));
+        lease.release().block(Patience.LIMIT);
+        this.predecessor = lease.token();
+        this.successor = new FencingToken(predecessor.value() + 10_000, new Holder(1, 1));
+        bank.execute("INSERT INTO account VALUES ('" + name + "', 0)");
+    }
+
+    String name() {
+        return name;
+    }
+
+    /** Gives the account the fence of its previous holder. Without that, the subject is the first to use the name. */
+    Account known() {
+        bank.guard.advance(name, predecessor).block(Patience.LIMIT);
+        return this;
+    }
+
+    Step read() {
+        return session -> session.read(name, seen::set);
+    }
+
+    /** Stores one more than {@link #read} has seen, and so undoes any change since then. */
+    Step store() {
+        return session -> session.store(name, seen.get() + 1);
+    }
+
+    Step deposit() {
+        return session -> session.run(List.of(read(), store()));
+    }
+
+    String depositSql(long amount) {
+        return "UPDATE account SET balance = balance + " + amount + " WHERE name = '" + name + "'";
+    }
+
+    long balance() {
+        return bank.execute("SELECT balance FROM account WHERE name = '" + name + "'")
+                .get(0);
+    }
+
+    /** Returns how far the fence is above the previous holder's token, or 0 if there is none. */
+    long fence() {
+        FencingToken highest = bank.guard.highestToken(name).block(Patience.LIMIT);
+        return highest == null ? 0 : highest.value() - predecessor.value();
+    }
+
+    boolean isLocked() {
+        return fixture.store.heldBy(name).isPresent();
+    }
+
+    void awaitRelease() {
+        Patience.until("the lock is released", () -> !isLocked());
+    }
+
+    /** Advances the fence for a successor of whom the subject's lock client knows nothing. */
+    void advanceForSuccessor() {
+        bank.guard.advance(name, successor).block(Patience.LIMIT);
+    }
+
+    /** Lets the successor deposit. It waits while the subject has locked the fence or the row. */
+    void takeOver() throws SQLException {
+        depositWith(successor);
+    }
+
+    /** Lets the successor deposit, and returns false if it would have to wait for the subject's transaction. */
+    boolean tryTakeOver() throws SQLException {
+        return tryDeposit(successor);
+    }
+
+    /** Lets the previous holder deposit, and returns false if it would have to wait for the subject's transaction. */
+    boolean tryDepositOfPredecessor() throws SQLException {
+        return tryDeposit(predecessor);
+    }
+
+    private boolean tryDeposit(FencingToken token) throws SQLException {
+        try {
+            bank.impatientGuard.advance(name, token).block(Patience.LIMIT);
+        } catch (FencingGuardException e) {
+            if (e.isTransient()) {
+                return false;
+            }
+            throw e;
+        }
+        depositWith(token);
+        return true;
+    }
+
+    private void depositWith(FencingToken token) throws SQLException {
+        bank.guard.write(name, token, connection -> Bank.execute(connection, depositSql(SUCCESSORS_DEPOSIT)));
+    }
+
+    RowLock lockRow() throws SQLException {
+        return new RowLock(bank, "account", "name = '" + name + "'");
+    }
+
+    boolean isRowLocked() {
+        return bank.execute("SELECT 1 FROM account WHERE name = '" + name + "' FOR UPDATE SKIP LOCKED")
+                .isEmpty();
+    }
+
+    RowLock lockFence() throws SQLException {
+        return new RowLock(bank, "fencing_guard", "resource = '" + name + "'");
+    }
+
+    /** Makes the fence old enough for a cleanup. */
+    void ageFence() {
+        bank.execute("UPDATE fencing_guard SET advanced_at = '2001-01-01' WHERE resource = '" + name + "'");
+    }
+}

@@ -1,0 +1,45 @@
+package io.reactivelock.conformance;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.testservers.MySqlDatabase;
+
+/** The location and the credentials of a database. */
+public record Address(Server server, String host, int port, String database, String username, String password) {
+    public String jdbcUrl() {
+        return server == Server.POSTGRESQL
+                ? "jdbc:postgresql://%s:%d/%s?user=%s&password=%s".formatted(host, port, database, username, password)
+                : mySql().jdbcUrl();
+    }
+
+    public String r2dbcUrl() {
+        return switch (server) {
+            case POSTGRESQL -> "r2dbc:" + vertxUri();
+            case MARIADB -> mySql().r2dbcMariadbUrl();
+            case MYSQL -> mySql().r2dbcMysqlUrl();
+        };
+    }
+
+    public String vertxUri() {
+        return server == Server.POSTGRESQL
+                ? "postgresql://%s:%s@%s:%d/%s".formatted(username, password, host, port, database)
+                : mySql().vertxUri();
+    }
+
+    /** Returns a pool that connects only on demand. The caller closes it. */
+    public HikariDataSource jdbcPool(int size) {
+        HikariDataSource pool = new HikariDataSource();
+        pool.setJdbcUrl(jdbcUrl());
+        pool.setMinimumIdle(0);
+        pool.setMaximumPoolSize(size);
+        pool.setConnectionTimeout(Patience.LIMIT.toMillis());
+        return pool;
+    }
+
+    Address at(String otherHost, int otherPort) {
+        return new Address(server, otherHost, otherPort, database, username, password);
+    }
+
+    private MySqlDatabase mySql() {
+        return new MySqlDatabase(host, port, database, username, password);
+    }
+}

@@ -1,0 +1,68 @@
+package io.reactivelock.conformance;
+
+import static io.reactivelock.conformance.EntryPoint.JDBC;
+import static io.reactivelock.conformance.EntryPoint.JDBC_WITH_GUARD;
+import static io.reactivelock.conformance.EntryPoint.MUTINY;
+import static io.reactivelock.conformance.EntryPoint.MUTINY_WITH_LOCK;
+import static io.reactivelock.conformance.EntryPoint.QUARKUS_ORM;
+import static io.reactivelock.conformance.EntryPoint.QUARKUS_REACTIVE;
+import static io.reactivelock.conformance.EntryPoint.REACTOR;
+import static io.reactivelock.conformance.EntryPoint.REACTOR_WITH_LOCK;
+import static io.reactivelock.conformance.EntryPoint.SPRING_BLOCKING;
+import static io.reactivelock.conformance.EntryPoint.VERTX;
+import static io.reactivelock.conformance.EntryPoint.VERTX_WITH_LOCK;
+
+import java.util.Set;
+
+/**
+ * A result in which some entry points deviate from a guarantee. It selects another expected result, and never skips a
+ * scenario. Add one only if a framework forces it or a released program relies on it. Each has a note in the manual,
+ * in this order and under this title.
+ */
+public enum Difference {
+    UNCOMMITTED_ADVANCE("Uncommitted advance", Guarantee.OUTER_LOCK, REACTOR, VERTX),
+    EXPLICIT_TOKENS("Explicit tokens", Guarantee.OUTER_LOCK, VERTX_WITH_LOCK),
+    NO_CANCELLATION("No cancellation", Guarantee.ROLLBACK, VERTX, VERTX_WITH_LOCK),
+    STATEMENT_CONTINUES("Running statement", Guarantee.LOSS, QUARKUS_ORM),
+    KEEPS_RESULT("Late loss", Guarantee.UNKNOWN_OUTCOME, JDBC, JDBC_WITH_GUARD, SPRING_BLOCKING, QUARKUS_ORM),
+    NO_DETECTION("No detection", Guarantee.DEAD_CONNECTION, QUARKUS_ORM),
+    KEEPS_ROW_LOCKS("Row locks", Guarantee.PAUSED_HOLDER, QUARKUS_ORM),
+    RECOVERS_LATER("Next call", Guarantee.HIGHER_FENCE, JDBC, SPRING_BLOCKING),
+    RETRIES_ADVANCE("Retry", Guarantee.FAILED_ADVANCE, JDBC_WITH_GUARD, QUARKUS_ORM),
+    ADVANCES_IN_WORK("Minimum hold", Guarantee.FAILED_ADVANCE, JDBC, SPRING_BLOCKING),
+    NO_MINIMUM_HOLD("No minimum hold", Guarantee.FAILED_ADVANCE, QUARKUS_REACTIVE, QUARKUS_ORM),
+    OWN_TRANSACTION(
+            "Own transaction",
+            Guarantee.LOCK_IN_TRANSACTION,
+            REACTOR,
+            REACTOR_WITH_LOCK,
+            VERTX,
+            VERTX_WITH_LOCK,
+            MUTINY,
+            MUTINY_WITH_LOCK),
+    NO_ENFORCED_TABLES("No enforced tables", Guarantee.ENFORCED_TABLE, QUARKUS_ORM);
+
+    private final String title;
+    private final Guarantee guarantee;
+
+    @SuppressWarnings("ImmutableEnumChecker") // Set.of is immutable
+    private final Set<EntryPoint> entryPoints;
+
+    Difference(String title, Guarantee guarantee, EntryPoint... entryPoints) {
+        this.title = title;
+        this.guarantee = guarantee;
+        this.entryPoints = Set.of(entryPoints);
+    }
+
+    String title() {
+        return title;
+    }
+
+    Guarantee guarantee() {
+        return guarantee;
+    }
+
+    Set<EntryPoint> entryPoints() {
+        return entryPoints;
+    }
+}

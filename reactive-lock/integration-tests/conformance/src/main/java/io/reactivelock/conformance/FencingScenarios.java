@@ -1,0 +1,228 @@
+package io.reactivelock.conformance;
+
+import static io.reactivelock.conformance.Account.SUCCESSORS_DEPOSIT;
+import static io.reactivelock.conformance.Step.call;
+import static io.reactivelock.conformance.Step.execute;
+import static io.reactivelock.conformance.Write.locked;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.LockTimeoutException;
+import io.reactivelock.conformance.Write.Mode;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.StaleTokenException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.parallel.ResourceLock;
+
+/** Scenarios in which several holders compete for one account. */
+public interface FencingScenarios {
+    /** A cleanup raises the lowest token for new names, which would reject the holders of concurrent scenarios. */
+    String FLOOR = "floor";
+
+    Scene scene();
+
+    @Scenario(Guarantee.EXCLUSION)
+    default void concurrentCallersLoseNoUpdate() { // E1
+        Account account = scene().newAccount();
+
+        List<Call> calls = Stream.generate(() -> scene().call(locked(account, account.deposit())))
+                .limit(Environment.POOL_SIZE + 2)
+                .toList();
+
+        calls.forEach(Call::succeeds);
+        assertThat(account.balance()).isEqualTo(calls.size());
+        account.awaitRelease();
+    }
+
+    @Scenario(Guarantee.EXCLUSION)
+    default void busyLockTimesOutBeforeTheWork() { // F7
+        Account account = scene().knownAccount();
+        scene().fixture.store.steal(account.name());
+
+        scene().call(Write.of(Mode.SHORT_WAIT, account, account.deposit()))
+                .failure()
+                .isInstanceOf(LockTimeoutException.class);
+
+        assertThat(account.balance()).isZero();
+    }
+
+    @Scenario(Guarantee.EXCLUSION)
+    default void otherNamesDoNotWaitForOpenWork() {
+        for (Account account : scene().knownAndNewAccount()) {
+            Pause pause = scene().pause();
+            Call open = scene().callUntil(pause, locked(account, account.deposit(), pause));
+
+            scene().knownAndNewAccount().forEach(scene()::deposit);
+
+            pause.resume();
+            open.succeeds();
+        }
+    }
+
+    @Scenario(Guarantee.STALE_HOLDER)
+    default void takeoverDuringTheWorkLosesNoUpdate() throws SQLException { // E1
+        for (Account account : scene().knownAndNewAccount()) {
+            assertTakeoverLosesNoUpdate(Mode.FENCED, List.of(account), account);
+        }
+    }
+
+    @Scenario(Guarantee.STALE_HOLDER)
+    default void controlLosesAnUpdateWithFencingOff() {
+        Account account = scene().knownAccount();
+
+        assertThatThrownBy(() -> assertTakeoverLosesNoUpdate(Mode.UNFENCED, List.of(account), account))
+                .isInstanceOf(AssertionError.class);
+
+        assertThat(account.balance()).isOne();
+    }
+
+    @Scenario(Guarantee.STALE_HOLDER)
+    default void rejectsTheSecondTransactionOfAStaleHolder() throws SQLException { // E1, A17
+        Account account = scene().knownAccount();
+        Pause pause = scene().pause();
+        Call holder = scene().callUntil(pause, twoTransactions(account, pause));
+
+        account.takeOver();
+        pause.resume();
+
+        holder.failure().isInstanceOf(StaleTokenException.class);
+        assertThat(account.balance()).isEqualTo(SUCCESSORS_DEPOSIT);
+    }
+
+    @Scenario(Guarantee.STALE_HOLDER)
+    @ResourceLock(FLOOR)
+    @Tag("undelayed")
+    default void rejectsAStaleHolderWhoseFenceWasDeleted() throws SQLException, InterruptedException { // E8
+        Account account = scene().knownAccount();
+        Pause pause = scene().pause();
+        Call holder = scene().callUntil(pause, twoTransactions(account, pause));
+
+        account.takeOver();
+        account.ageFence();
+        cleanUp();
+        assertThat(account.fence()).isZero();
+        pause.resume();
+
+        holder.failure().isInstanceOf(FencingException.class);
+        assertThat(account.balance()).isEqualTo(SUCCESSORS_DEPOSIT);
+    }
+
+    @Scenario(Guarantee.STALE_HOLDER)
+    @ResourceLock(FLOOR)
+    @Tag("undelayed")
+    default void cleanupNeitherWaitsForOpenWorkNorDeletesItsFence() throws InterruptedException { // E12
+        for (boolean isKnown : List.of(true, false)) {
+            Account unused = scene().knownAccount();
+            Account account = isKnown ? scene().knownAccount() : scene().newAccount();
+            List.of(unused, account).forEach(Account::ageFence);
+            Pause pause = scene().pause();
+            Call holder = scene().callUntil(pause, locked(account, account.deposit(), pause));
+
+            cleanUp();
+            pause.resume();
+
+            holder.succeeds();
+            assertThat(unused.fence()).isZero();
+            assertThat(account.fence()).isPositive();
+        }
+    }
+
+    @Scenario(Guarantee.FRESH_READ)
+    default void earlierHolderCannotWriteAfterTheFirstRead() { // E2
+        for (Account account : scene().knownAndNewAccount()) {
+            Pause pause = scene().pause();
+            Call holder = scene().callUntil(pause, locked(account, account.read(), pause));
+
+            try {
+                assertThat(account.tryDepositOfPredecessor()).isFalse();
+            } catch (StaleTokenException | SQLException rejection) {
+                assertThat(rejection).isInstanceOf(StaleTokenException.class);
+            }
+            pause.resume();
+            holder.succeeds();
+
+            assertThatThrownBy(account::tryDepositOfPredecessor).isInstanceOf(StaleTokenException.class);
+        }
+    }
+
+    @Scenario(Guarantee.FRESH_READ)
+    default void queryBeforeTheLockLeavesNoOutdatedData() throws SQLException { // E7
+        Account account = scene().knownAccount();
+        Pause pause = scene().pause();
+        Write sale = locked(account, account.deposit());
+        Call request = scene().callUntil(pause, Write.unlocked(Mode.PLAIN, account.read(), pause, call(sale)));
+
+        assertThat(account.tryDepositOfPredecessor()).isTrue();
+        pause.resume();
+
+        request.succeeds();
+        assertThat(account.balance()).isEqualTo(SUCCESSORS_DEPOSIT + 1);
+    }
+
+    @Scenario(Guarantee.HIGHER_FENCE)
+    default void acquiresAgainAboveAHigherFence() { // D4
+        Account account = scene().knownAccount();
+        account.advanceForSuccessor();
+
+        if (scene().has(Difference.RECOVERS_LATER)) {
+            scene().call(locked(account, account.deposit())).failure().isInstanceOf(StaleTokenException.class);
+        }
+        scene().deposit(account);
+
+        assertThat(account.balance()).isOne();
+        account.awaitRelease();
+    }
+
+    @Scenario(Guarantee.ENFORCED_TABLE)
+    default void enforcedTableAcceptsOnlyTheHolder() { // E17
+        Account account = scene().knownAccount();
+        Step book = execute("INSERT INTO ledger VALUES ('" + account.name() + "')");
+
+        scene().call(Write.unlocked(Mode.TRANSACTION, book)).failure();
+        scene().call(locked(scene().knownAccount(), book)).failure();
+        boolean isAccepted = scene().call(locked(account, book)).hasSucceeded();
+
+        assertThat(isAccepted).isNotEqualTo(scene().has(Difference.NO_ENFORCED_TABLES));
+        assertThat(scene().fixture.bank.execute("SELECT 1 FROM ledger WHERE account = '" + account.name() + "'"))
+                .hasSize(isAccepted ? 1 : 0);
+    }
+
+    /**
+     * A successor arrives between the holder's read and its write. If the holder's transaction has locked the fence,
+     * the successor must wait. Otherwise, the holder must be rejected.
+     */
+    private void assertTakeoverLosesNoUpdate(Mode mode, List<Account> locks, Account account) throws SQLException {
+        Pause pause = scene().pause();
+        List<String> names = locks.stream().map(Account::name).toList();
+        Call holder = scene().callUntil(pause, new Write(mode, names, List.of(account.read(), pause, account.store())));
+
+        boolean isTakenOver = account.tryTakeOver();
+        pause.resume();
+        if (isTakenOver) {
+            holder.failure().isInstanceOf(StaleTokenException.class);
+        } else {
+            Patience.outcome(holder.result());
+            account.takeOver();
+        }
+
+        assertThat(account.balance()).isEqualTo(SUCCESSORS_DEPOSIT + (holder.hasSucceeded() ? 1 : 0));
+        locks.forEach(Account::awaitRelease);
+    }
+
+    /** Reads in one fenced transaction and writes in another, under one lease. */
+    private static Write twoTransactions(Account account, Pause between) {
+        Step read = call(locked(account, account.read()));
+        return Write.of(Mode.UNFENCED, account, read, between, call(locked(account, account.store())));
+    }
+
+    /** A fence is deleted only if a younger one has a higher token. */
+    private void cleanUp() throws InterruptedException {
+        scene().knownAccount();
+        assertThat(scene().fixture.bank.guard.deleteOldFences(Duration.ofDays(30)))
+                .isPositive();
+    }
+}

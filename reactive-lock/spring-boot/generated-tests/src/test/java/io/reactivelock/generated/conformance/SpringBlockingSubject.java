@@ -1,0 +1,117 @@
+package io.reactivelock.generated.conformance;
+
+import static io.reactivelock.conformance.Write.LEASE_TIME;
+import static io.reactivelock.conformance.Write.WAIT_TIME;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.conformance.BlockingSession;
+import io.reactivelock.conformance.Call;
+import io.reactivelock.conformance.Environment;
+import io.reactivelock.conformance.Subject;
+import io.reactivelock.conformance.Write;
+import io.reactivelock.spring.Locked;
+import java.sql.Connection;
+import java.util.List;
+import javax.sql.DataSource;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.annotation.Transactional;
+
+final class SpringBlockingSubject implements Subject {
+    private final GenericApplicationContext application;
+    private final JdbcTemplate jdbc;
+    private final Service service;
+
+    SpringBlockingSubject(Environment environment) {
+        application = SpringApplications.start(environment, beans -> {
+            beans.registerBean(
+                    HikariDataSource.class, () -> environment.database().jdbcPool(Environment.POOL_SIZE));
+            beans.registerBean(
+                    JdbcTransactionManager.class, () -> new JdbcTransactionManager(beans.getBean(DataSource.class)));
+            beans.registerBean(Service.class);
+        });
+        jdbc = new JdbcTemplate(application.getBean(DataSource.class));
+        service = application.getBean(Service.class);
+    }
+
+    @Override
+    public Call call(Write write) {
+        return Call.onThread(() -> run(write));
+    }
+
+    private void run(Write write) {
+        List<String> names = write.locks();
+        Thread caller = Thread.currentThread();
+        Runnable work = () -> jdbc.execute((Connection connection) -> {
+            new BlockingSession(connection, caller, this::run)
+                    .run(write.steps())
+                    .run();
+            return null;
+        });
+        switch (write.mode()) {
+            case FENCED -> {
+                if (names.size() == 1) {
+                    service.fenced(names.get(0), work);
+                } else {
+                    service.fenced(names.get(0), names.get(1), work);
+                }
+            }
+            case SHORT_WAIT -> service.shortWait(names.get(0), work);
+            case SHORT_LEASE -> service.shortLease(names.get(0), work);
+            case MINIMUM_HOLD -> service.minimumHold(names.get(0), work);
+            case UNFENCED -> service.unfenced(names.get(0), work);
+            case TRANSACTION -> service.transaction(work);
+            case PLAIN -> work.run();
+        }
+    }
+
+    @Override
+    public void close() {
+        application.close();
+    }
+
+    /** Has a method for each mode. */
+    static class Service {
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME)
+        @Transactional
+        public void fenced(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#first}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME)
+        @Locked(name = "#{#second}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME)
+        @Transactional
+        public void fenced(String first, String second, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = Write.SHORT_WAIT_TIME)
+        @Transactional
+        public void shortWait(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = Write.SHORT_LEASE_TIME, waitTime = WAIT_TIME)
+        @Transactional
+        public void shortLease(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, holdAtLeast = LEASE_TIME)
+        @Transactional
+        public void minimumHold(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, fenced = Locked.Fencing.FALSE)
+        public void unfenced(String name, Runnable work) {
+            work.run();
+        }
+
+        @Transactional
+        public void transaction(Runnable work) {
+            work.run();
+        }
+    }
+}
