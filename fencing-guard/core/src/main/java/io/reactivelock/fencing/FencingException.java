@@ -36,7 +36,8 @@ public abstract class FencingException extends RuntimeException {
         for (Throwable cause = error; cause != null && seen.add(cause); cause = cause.getCause()) {
             if (cause instanceof LeaseLostException
                     || (cause instanceof FencingGuardException failure && failure.isOutcomeUnknown())
-                    || FailureReason.OUTCOME_UNKNOWN.isOf(cause)) {
+                    || FailureReason.OUTCOME_UNKNOWN.isOf(cause)
+                    || JtaCommit.hasUnknownOutcome(cause)) {
                 return true;
             }
         }

@@ -215,6 +215,7 @@ class HouseRulesTest {
                 "io.reactivelock",
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.internal.turns",
+                "javax.transaction.xa",
                 "reactor..",
                 "org.reactivestreams..");
         needsOnly(
