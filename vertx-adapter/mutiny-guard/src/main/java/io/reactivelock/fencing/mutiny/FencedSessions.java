@@ -30,11 +30,12 @@ public final class FencedSessions {
 
     private final MutinyFencingGuard guard;
     private final PersistenceUnit unit;
+    private final boolean bypassesCache;
 
-    private FencedSessions(MutinyFencingGuard guard, Mutiny.SessionFactory factory) {
-        this.guard = Objects.requireNonNull(guard, "guard");
-        Caller.checkLibraries();
-        this.unit = new PersistenceUnit(Objects.requireNonNull(factory, "factory"), guard.pool());
+    private FencedSessions(MutinyFencingGuard guard, PersistenceUnit unit, boolean bypassesCache) {
+        this.guard = guard;
+        this.unit = unit;
+        this.bypassesCache = bypassesCache;
     }
 
     /**
@@ -46,7 +47,21 @@ public final class FencedSessions {
      * @throws IllegalStateException if this version of Hibernate Reactive or Vert.x lacks a part that they need
      */
     public static FencedSessions create(MutinyFencingGuard guard, Mutiny.SessionFactory factory) {
-        return new FencedSessions(guard, factory);
+        Objects.requireNonNull(guard, "guard");
+        Caller.checkLibraries();
+        return new FencedSessions(
+                guard, new PersistenceUnit(Objects.requireNonNull(factory, "factory"), guard.pool()), true);
+    }
+
+    /**
+     * Controls whether writes bypass Hibernate's second-level and query caches. They do by default, because a valid
+     * holder could otherwise read an outdated copy, and overwrite the update of another instance.
+     *
+     * @param bypass false only if all instances share one consistent cache
+     * @return a copy with this setting
+     */
+    public FencedSessions bypassCache(boolean bypass) {
+        return new FencedSessions(guard, unit, bypass);
     }
 
     /**
@@ -123,7 +138,8 @@ public final class FencedSessions {
                     if (!state.hasTransaction()) {
                         Map<String, FencingToken> checked = guard.checkedTokens(resource, token, context);
                         return caller.<T>work(
-                                () -> new SessionTransaction(unit, ownContext(), resource, checked).around(write));
+                                () -> new SessionTransaction(unit, bypassesCache, ownContext(), resource, checked)
+                                        .around(write));
                     }
                     Mutiny.Session current = unit.current();
                     return operation == null

@@ -8,6 +8,8 @@ import io.reactivelock.mutiny.internal.ExclusiveTransaction;
 import io.reactivelock.pgguard.internal.ClientHandle;
 import io.smallrye.mutiny.Uni;
 import io.vertx.sqlclient.SqlConnection;
+import jakarta.persistence.CacheRetrieveMode;
+import jakarta.persistence.EntityManager;
 import jakarta.persistence.RollbackException;
 import java.util.Map;
 import java.util.Set;
@@ -26,6 +28,7 @@ final class SessionTransaction implements Mutiny.Transaction {
     private static final Logger LOG = Loggers.getLogger(FencedSessions.class);
 
     private final PersistenceUnit unit;
+    private final boolean bypassesCache;
     private final Caller context;
     private final String resource;
     private final Map<String, FencingToken> checkedTokens;
@@ -34,8 +37,14 @@ final class SessionTransaction implements Mutiny.Transaction {
     private volatile boolean isMarkedForRollback;
     private @Nullable Object rolledBackItem;
 
-    SessionTransaction(PersistenceUnit unit, Caller context, String resource, Map<String, FencingToken> checkedTokens) {
+    SessionTransaction(
+            PersistenceUnit unit,
+            boolean bypassesCache,
+            Caller context,
+            String resource,
+            Map<String, FencingToken> checkedTokens) {
         this.unit = unit;
+        this.bypassesCache = bypassesCache;
         this.context = context;
         this.resource = resource;
         this.checkedTokens = checkedTokens;
@@ -72,6 +81,11 @@ final class SessionTransaction implements Mutiny.Transaction {
         RequestBarrier gate = ClientHandle.gateOf(handle);
         return unit.open(OpenTransaction.around(handle, gate)).chain(opened -> {
             session = opened;
+            if (bypassesCache) {
+                // Unlike the cache mode, this property also applies to find().
+                ((EntityManager) opened)
+                        .setProperty("jakarta.persistence.cache.retrieveMode", CacheRetrieveMode.BYPASS);
+            }
             Mutiny.Session guarded = SessionHandle.of(unit.forMutiny(opened), opened, gate, this);
             unit.makeCurrent(guarded);
             return Uni.createFrom()
