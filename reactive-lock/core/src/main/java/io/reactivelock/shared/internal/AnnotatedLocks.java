@@ -1,12 +1,52 @@
 package io.reactivelock.shared.internal;
 
+import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import java.time.Duration;
+import java.util.Collection;
+import java.util.Objects;
 
 /** The rules that the {@code @Locked} annotations of Spring and Quarkus share. */
 public final class AnnotatedLocks {
+    /** The most locks of one call. Each lock adds a level of nesting, so more could overflow the stack. */
+    public static final int MAX_LOCKS = 100;
+
+    /** The property that keeps locked code from reading Hibernate's caches. It is true by default. */
+    public static final String BYPASS_CACHE = "reactive-lock.hibernate.bypass-cache";
+
     private AnnotatedLocks() {}
+
+    /**
+     * Throws {@link IllegalArgumentException} if the client's store does not support the settings of a request. It
+     * sends nothing, because it does not subscribe.
+     */
+    public static void requireSupported(LockClient locks, LockRequest request) {
+        Objects.requireNonNull(locks.tryAcquire(request));
+    }
+
+    /** Rejects a call whose collection needs more than {@link #MAX_LOCKS} locks. */
+    public static void requireFewLocks(int count, Object template) {
+        if (count > MAX_LOCKS) {
+            throw new IllegalArgumentException("with " + template + ", the call needs more than " + MAX_LOCKS
+                    + " locks; split the collection over several calls, or take one lock for the whole group");
+        }
+    }
+
+    /** Rejects a call whose collection is empty, because it would run without a lock. */
+    public static void requireAnyLock(int count, Object template) {
+        if (count == 0) {
+            throw new IllegalArgumentException("the collection in " + template
+                    + " is empty, so the call has no lock; pass an element, or skip the call");
+        }
+    }
+
+    /** Returns the warning for entities whose cached natural IDs Hibernate reads in every cache mode. */
+    public static String naturalIdWarning(Collection<String> entities) {
+        return "Hibernate's second-level cache holds the mutable natural IDs of " + entities + ", which a lock cannot"
+                + " bypass. A holder can load the wrong entity after another instance has changed an ID. Remove"
+                + " @NaturalIdCache, or find these entities with a query";
+    }
 
     /**
      * Returns the text before a template's first placeholder, such as {@code item}. A fixed name is its own group.

@@ -16,9 +16,6 @@ import reactor.core.scheduler.Schedulers;
  * @param <S> the type of executor, reactive or blocking
  */
 final class InvocationLocks<S> {
-    /** Prevents a stack overflow, because each lock adds a level of nesting. */
-    static final int MAX_LOCKS = 100;
-
     private final long startNanos = now();
     private final List<ResolvedLock<S>> locks;
 
@@ -63,17 +60,10 @@ final class InvocationLocks<S> {
         for (LockAttribute<S> lock : attributes) {
             for (Iterator<String> names = lock.names(call, beans); names.hasNext(); ) {
                 byName.computeIfAbsent(names.next(), lock::withName);
-                if (byName.size() > MAX_LOCKS) {
-                    throw new IllegalArgumentException("with " + lock.name() + ", the call needs more than " + MAX_LOCKS
-                            + " locks; split the collection over several calls, or take one lock for the whole group");
-                }
+                AnnotatedLocks.requireFewLocks(byName.size(), lock.name());
             }
         }
-        if (byName.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "the collection in " + attributes.get(0).name()
-                            + " is empty, so the call has no lock; pass an element, or skip the call");
-        }
+        AnnotatedLocks.requireAnyLock(byName.size(), attributes.get(0).name());
         return List.copyOf(byName.values());
     }
 

@@ -65,8 +65,7 @@ record LockAttributeParser(
             LockRequest request = request(beans.getBeanProvider(LockProfiles.class)
                     .getIfAvailable(() -> new LockProfiles(LockRequest.of("defaults"), Map.of())));
             request = name.constant().map(request::name).orElse(request).reentrant();
-            // Sends nothing without a subscription, but rejects settings that the backend does not support.
-            Objects.requireNonNull(locks.tryAcquire(request));
+            AnnotatedLocks.requireSupported(locks, request);
             boolean isForEach = annotation.getBoolean("each");
             if (isForEach && name.constant().isPresent()) {
                 throw new IllegalArgumentException(LockNameTemplate.ONE_COLLECTION + ", as in \"item:#{#skus}\"");

@@ -1,10 +1,10 @@
 package io.reactivelock.spring.internal.databases;
 
 import io.r2dbc.spi.R2dbcException;
-import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.StartupChecks;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.sql.internal.pools.SqlFirewall;
@@ -91,9 +91,7 @@ public enum SqlSchema {
 
     /** Fails if any part of the lock schema is missing. */
     public static Mono<Void> requireForLocks(LockBackend backend) {
-        // Releases nothing, because no lease has this holder.
-        return backend.release("reactive-lock:schema", new Holder(0, 0))
-                .then()
+        return StartupChecks.probeLockSchema(backend)
                 .onErrorResume(failure -> !LOCKS.isMissing(failure) && !SqlFirewall.hasCaused(failure), LOCKS::warn)
                 .onErrorMap(
                         SqlFirewall::hasCaused,
@@ -125,11 +123,7 @@ public enum SqlSchema {
     /** Returns whether a part of the schema is missing, which its script would create. */
     public boolean isMissing(Throwable failure) {
         if (this == GUARD) {
-            return Stream.of(
-                            FailureReason.SCHEMA_ABSENT,
-                            FailureReason.SCHEMA_INCOMPLETE,
-                            FailureReason.FENCE_TRIGGERS_OFF)
-                    .anyMatch(reason -> reason.isOf(failure));
+            return StartupChecks.lacksGuardSchema(failure);
         }
         String code = code(failure);
         return failure instanceof LockBackendException && (UNDEFINED.contains(code) || UNDEFINED_COLUMN.contains(code));

@@ -11,6 +11,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.HeldLock;
+import io.reactivelock.shared.internal.AnnotatedLocks;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.AdvanceLog;
 import io.reactivelock.spring.locked.LockedContexts;
@@ -151,14 +152,14 @@ class LockedEachTest {
         shop.run(context -> {
             Shop bean = context.getBean(Shop.class);
             List<Integer> most =
-                    IntStream.range(0, InvocationLocks.MAX_LOCKS).boxed().toList();
+                    IntStream.range(0, AnnotatedLocks.MAX_LOCKS).boxed().toList();
 
             assertRejected(bean, List.of(), "is empty, so the call has no lock");
             assertRejected(bean, null, "is null");
             assertRejected(bean, Arrays.asList("a", null), "has an element that is null");
             assertRejected(bean, "a", "exactly one expression that yields a collection");
             assertRejected(
-                    bean, IntStream.rangeClosed(0, InvocationLocks.MAX_LOCKS).toArray(), "more than 100 locks");
+                    bean, IntStream.rangeClosed(0, AnnotatedLocks.MAX_LOCKS).toArray(), "more than 100 locks");
             assertRejected(bean, List.of(new Line(1)), "has no fixed text; name its fields");
             assertThatIllegalArgumentException()
                     .isThrownBy(() -> bean.order(List.of("north"), List.of(new Line(1))))
@@ -177,7 +178,7 @@ class LockedEachTest {
             assertThat(bean.blocking(most, () -> "released")).isEqualTo("released");
             assertThat(bean.blocking(Collections.nCopies(1_000, "a"), () -> "ran"))
                     .isEqualTo("ran");
-            assertThat(events(context)).hasSize(4 * InvocationLocks.MAX_LOCKS + 1);
+            assertThat(events(context)).hasSize(4 * AnnotatedLocks.MAX_LOCKS + 1);
         });
     }
 

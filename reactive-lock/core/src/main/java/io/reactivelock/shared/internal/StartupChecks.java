@@ -1,0 +1,25 @@
+package io.reactivelock.shared.internal;
+
+import io.reactivelock.Holder;
+import io.reactivelock.spi.LockBackend;
+import java.util.stream.Stream;
+import reactor.core.publisher.Mono;
+
+/** The checks of the SQL schemas that Spring and Quarkus run at startup. */
+public final class StartupChecks {
+    private StartupChecks() {}
+
+    /** Fails if a part of the lock schema is missing. It releases nothing, because no lease has this holder. */
+    public static Mono<Void> probeLockSchema(LockBackend backend) {
+        return backend.release("reactive-lock:schema", new Holder(0, 0)).then();
+    }
+
+    /**
+     * Returns whether a part of the guard's schema is missing, which fails startup. Any other failure of the check only
+     * causes a warning, because the database may recover a moment later.
+     */
+    public static boolean lacksGuardSchema(Throwable failure) {
+        return Stream.of(FailureReason.SCHEMA_ABSENT, FailureReason.SCHEMA_INCOMPLETE, FailureReason.FENCE_TRIGGERS_OFF)
+                .anyMatch(reason -> reason.isOf(failure));
+    }
+}
