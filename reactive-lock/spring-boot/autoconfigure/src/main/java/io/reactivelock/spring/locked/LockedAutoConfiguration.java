@@ -2,6 +2,7 @@ package io.reactivelock.spring.locked;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.shared.internal.AnnotatedLocks;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.OptionalClasses;
@@ -10,6 +11,7 @@ import io.reactivelock.spring.internal.aop.AdvancingClients;
 import io.reactivelock.spring.internal.aop.LockedAnnotations;
 import io.reactivelock.spring.internal.aop.LockedMethodInterceptor;
 import io.reactivelock.spring.internal.aop.LockedRuntimeHints;
+import io.reactivelock.spring.internal.orm.CacheBypass;
 import io.reactivelock.spring.internal.scheduling.PeriodicJobRegistry;
 import io.reactivelock.spring.internal.transaction.BlockingTransactionPolicy;
 import io.reactivelock.spring.internal.transaction.ReactiveTransactionPolicy;
@@ -152,6 +154,23 @@ public final class LockedAutoConfiguration {
         @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
         static TransactionCompletionTracker lockedTransactionEvents() {
             return new TransactionCompletionTracker();
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @ConditionalOnClass(
+            name = {
+                "org.hibernate.engine.spi.SessionImplementor",
+                "org.springframework.orm.jpa.EntityManagerHolder",
+                "io.reactivelock.blocking.BlockingLockClient"
+            })
+    @ConditionalOnBooleanProperty(name = AnnotatedLocks.BYPASS_CACHE, matchIfMissing = true)
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static class HibernateCaches {
+        @Bean
+        @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+        static CacheBypass lockedCacheBypass() {
+            return new CacheBypass();
         }
     }
 }

@@ -15,9 +15,12 @@ import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
+import jakarta.persistence.EntityManager;
+import jakarta.persistence.EntityManagerFactory;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -27,6 +30,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -40,6 +45,11 @@ import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.orm.jpa.EntityManagerHolder;
+import org.springframework.orm.jpa.JpaTransactionManager;
+import org.springframework.orm.jpa.SharedEntityManagerCreator;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.transaction.support.TransactionTemplate;
 
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
@@ -214,15 +224,49 @@ class JpaOnPostgresTest extends JpaContract {
         }
     }
 
-    @Test
-    void warnsOfEntitiesInTheSecondLevelCache(CapturedOutput output) {
-        assertThat(output).as("the log of the application without a cache").doesNotContain("second-level cache holds");
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyCodeUnderALockBypassesTheSecondLevelCache(boolean bypass, CapturedOutput output) {
+        try (ConfigurableApplicationContext context = application(newDatabase())
+                .run(
+                        "--reactive-lock.initialize-schema=always",
+                        "--cache=ALL",
+                        "--reactive-lock.hibernate.bypass-cache=" + bypass)) {
+            JpaShop.Sales shop = context.getBean(JpaShop.Sales.class);
+            EntityManagerFactory factory = context.getBean(EntityManagerFactory.class);
+            EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
+            TransactionTemplate transaction = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
+            JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
+            List<Integer> reads = new ArrayList<>();
+            Runnable read = () -> {
+                entities.clear();
+                reads.add(entities.find(JpaShop.Stock.class, "a").sold);
+                assertThat(entities.getProperties()).containsKey("shop.initialized");
+            };
+            Runnable readEachWay = () -> {
+                shop.lockUnfenced("a", read);
+                read.run();
+                context.getBean(BlockingLockClient.class).withLock(LockRequest.of("a"), lease -> {
+                    transaction.executeWithoutResult(status -> read.run());
+                    return true;
+                });
+                read.run();
+            };
+            sql.update("INSERT INTO stock (sku, sold) VALUES ('a', 0)");
+            entities.find(JpaShop.Stock.class, "a");
+            sql.update("UPDATE stock SET sold = 1");
 
-        application(newDatabase())
-                .run("--reactive-lock.initialize-schema=always", "--cache=ALL")
-                .close();
+            readEachWay.run();
+            try (EntityManager openInView = factory.createEntityManager()) {
+                TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(openInView));
+                readEachWay.run();
+            } finally {
+                TransactionSynchronizationManager.unbindResource(factory);
+            }
 
-        assertThat(output)
-                .containsOnlyOnce("second-level cache holds the entities [" + JpaShop.Stock.class.getName() + "]");
+            int locked = bypass ? 1 : 0;
+            assertThat(reads).containsExactly(locked, 0, locked, 0, locked, 0, locked, 0);
+            assertThat(output).doesNotContain("second-level cache holds");
+        }
     }
 }

@@ -55,6 +55,7 @@ class JpaShop {
                 "update",
                 "jakarta.persistence.sharedCache.mode",
                 environment.getProperty("cache", "NONE")));
+        factory.setEntityManagerInitializer(entities -> entities.setProperty("shop.initialized", true));
         return factory;
     }
 

@@ -3,6 +3,7 @@ package io.reactivelock.spring.internal.aop;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.spring.internal.aop.InvocationLocks.LockAttribute;
+import io.reactivelock.spring.internal.orm.CacheBypass;
 import io.reactivelock.spring.internal.orm.OrmSessions;
 import io.reactivelock.spring.internal.scheduling.PeriodicJob;
 import io.reactivelock.spring.internal.transaction.BlockingTransactionPolicy;
@@ -17,6 +18,7 @@ import org.springframework.expression.BeanResolver;
  *
  * @param job null unless the method runs once per period
  * @param policy null if spring-tx is absent
+ * @param caches null if Hibernate is absent, or may read its caches
  */
 record BlockingLockedMethod(
         BlockingReturnType returnType,
@@ -24,7 +26,8 @@ record BlockingLockedMethod(
         BeanResolver beans,
         FenceUsageTracker tracker,
         @Nullable PeriodicJob job,
-        @Nullable BlockingTransactionPolicy policy)
+        @Nullable BlockingTransactionPolicy policy,
+        @Nullable CacheBypass caches)
         implements LockedMethod {
     @Override
     public @Nullable Object invoke(ProxyMethodInvocation call) throws Throwable {
@@ -50,6 +53,7 @@ record BlockingLockedMethod(
             return tracker.track(() -> returnType.proceed(call));
         }
         BlockingTransactionPolicy.onLocksAcquired();
+        Runnable restoreCaches = caches == null ? () -> {} : caches.coverOpenSessions();
         try {
             return tracker.track(() -> {
                 Optional<Object> value = returnType.proceed(call);
@@ -57,6 +61,7 @@ record BlockingLockedMethod(
                 return value;
             });
         } finally {
+            restoreCaches.run();
             if (ThreadLeases.all().size() == locks.size()) { // otherwise an enclosing call may still need them
                 OrmSessions.returnConnections();
             }

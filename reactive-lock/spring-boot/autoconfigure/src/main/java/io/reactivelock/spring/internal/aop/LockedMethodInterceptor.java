@@ -6,6 +6,7 @@ import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.aop.InvocationLocks.LockAttribute;
+import io.reactivelock.spring.internal.orm.CacheBypass;
 import io.reactivelock.spring.internal.scheduling.PeriodicJob;
 import io.reactivelock.spring.internal.scheduling.PeriodicJobRegistry;
 import io.reactivelock.spring.internal.transaction.BlockingTransactionPolicy;
@@ -134,8 +135,9 @@ public final class LockedMethodInterceptor implements LockUse.Methods, SmartInit
             var locks = parseLocks(method, annotations, (each, client) -> BlockingLockExecutor.of(each, beans));
             FenceUsageTracker tracker = verifier.verifyLocked(method, targetClass, annotations);
             PeriodicJob job = registerJob(method, targetClass, annotations, locks.get(0));
+            CacheBypass caches = beans.getBeanProvider(CacheBypass.class).getIfUnique();
             return new BlockingLockedMethod(
-                    BlockingReturnType.of(method), locks, resolver, tracker, job, blockingPolicy);
+                    BlockingReturnType.of(method), locks, resolver, tracker, job, blockingPolicy, caches);
         }
         var locks = parseLocks(method, annotations, (each, client) -> ReactiveLockExecutor.of(each, client, beans));
         FenceUsageTracker tracker = verifier.verifyLocked(method, targetClass, annotations);
