@@ -43,10 +43,21 @@ public @interface Locked {
     String[] value();
 
     /**
+     * Takes one lock for each element of a collection or an array, as in {@code item:{skus}}. Each name may have one
+     * such placeholder. The call fails with {@link IllegalArgumentException} before it takes any lock if an element is
+     * null or is no ID, if it would need more than 100 locks, or if it would have none.
+     *
+     * @return whether to lock each element
+     */
+    @Nonbinding
+    boolean each() default false;
+
+    /**
      * Controls whether the default datasource checks the fencing token. The build fails if it cannot.
      *
      * <p>A {@code Uni} runs in a guarded transaction of Hibernate Reactive, which {@code
-     * SessionFactory.withTransaction} joins. With Panache, it needs {@code @WithTransaction}. Statements on the SQL
+     * SessionFactory.withTransaction} joins. With Panache, it needs {@code @WithTransaction}, or
+     * {@code @Transactional} where Quarkus supports that on a {@code Uni}. Statements on the SQL
      * client's pool are not checked. The database ends the transaction if it sends nothing for {@code
      * FencingGuardOptions.idleInTransactionTimeout}.
      *

@@ -11,25 +11,40 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the leases of one JTA transaction, and so locks their fence rows until the commit. As an interposed
  * synchronization, it follows Hibernate's final flush. An exception makes JTA roll back.
+ *
+ * @param schema null if the application has no schema for each tenant
  */
-record CommitCheck(JdbcFencingGuard guard, List<BoundLease> leases, boolean hasSnapshotIsolation)
-        implements Synchronization {
-    /** Returns whether the guard's database is a MariaDB with snapshot isolation, which is the default from 11.6. */
-    static boolean detectSnapshotIsolation(JdbcFencingGuard guard) {
-        try (Connection connection = ((DataSource) guard.fence()).getConnection();
-                Statement statement = connection.createStatement()) {
+record CommitCheck(
+        JdbcFencingGuard guard,
+        List<BoundLease> leases,
+        SnapshotIsolation snapshots,
+        @Nullable LibrarySchema schema) implements Synchronization {
+    /** Detects a MariaDB with snapshot isolation, the default from 11.6. A failed detection is repeated. */
+    static final class SnapshotIsolation {
+        private volatile @Nullable Boolean isOn;
+
+        boolean isOn(Connection connection) throws SQLException {
+            Boolean known = isOn;
+            if (known == null) {
+                known = detect(connection);
+                isOn = known;
+            }
+            return known;
+        }
+
+        private static boolean detect(Connection connection) throws SQLException {
             if (!connection.getMetaData().getDatabaseProductVersion().contains("MariaDB")) {
                 return false;
             }
-            try (ResultSet variable = statement.executeQuery("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'")) {
+            try (Statement statement = connection.createStatement();
+                    ResultSet variable = statement.executeQuery("SHOW VARIABLES LIKE 'innodb_snapshot_isolation'")) {
                 return variable.next() && "ON".equals(variable.getString(2));
             }
-        } catch (SQLException e) {
-            throw new IllegalStateException("cannot read the settings of the default datasource", e);
         }
     }
 
@@ -43,10 +58,13 @@ record CommitCheck(JdbcFencingGuard guard, List<BoundLease> leases, boolean hasS
         }
         // Agroal returns the transaction's own connection.
         try (Connection connection = ((DataSource) guard.fence()).getConnection()) {
-            if (hasSnapshotIsolation) {
-                checkWithoutSnapshotIsolation(connection);
+            LibrarySchema.Statements check = snapshots.isOn(connection)
+                    ? () -> checkWithoutSnapshotIsolation(connection)
+                    : () -> check(connection);
+            if (schema == null) {
+                check.run();
             } else {
-                check(connection);
+                schema.runInside(connection, check);
             }
         } catch (SQLException | FencingException e) {
             // The blocking client throws a guard's exception unwrapped if it is the cause of an SQLException.

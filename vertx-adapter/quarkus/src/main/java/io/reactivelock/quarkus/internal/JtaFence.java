@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 class JtaFence {
     private final TransactionSynchronizationRegistry transactions;
     private final Instance<JdbcFencingGuard> guards;
+    private final @Nullable LibrarySchema schema;
+    private final CommitCheck.SnapshotIsolation snapshots = new CommitCheck.SnapshotIsolation();
     private volatile @Nullable JdbcFencingGuard guard;
-    private volatile boolean hasSnapshotIsolation;
 
     /** The keys of this class's transaction resources. */
     enum Key {
@@ -43,9 +44,13 @@ class JtaFence {
         }
     }
 
-    JtaFence(TransactionSynchronizationRegistry transactions, Instance<JdbcFencingGuard> guards) {
+    JtaFence(
+            TransactionSynchronizationRegistry transactions,
+            Instance<JdbcFencingGuard> guards,
+            Instance<LibrarySchema> schemas) {
         this.transactions = transactions;
         this.guards = guards;
+        this.schema = schemas.isResolvable() ? schemas.get() : null;
     }
 
     /** Returns a client that advances the fence of each lease, and whose transactions this class checks. */
@@ -57,8 +62,10 @@ class JtaFence {
     /** Creates the guard on demand, because an application without fenced methods may use any database. */
     synchronized JdbcFencingGuard guard() {
         if (guard == null) {
+            if (schema != null) {
+                schema.activate();
+            }
             guard = guards.get();
-            hasSnapshotIsolation = CommitCheck.detectSnapshotIsolation(guard);
         }
         return guard;
     }
@@ -113,7 +120,7 @@ class JtaFence {
         JdbcFencingGuard active = guard;
         List<BoundLease> fenced = active == null ? List.of() : fencedLeases(active.fence());
         if (active != null && !fenced.isEmpty()) {
-            transactions.registerInterposedSynchronization(new CommitCheck(active, fenced, hasSnapshotIsolation));
+            transactions.registerInterposedSynchronization(new CommitCheck(active, fenced, snapshots, schema));
         }
         transactions.putResource(Key.LEASES, new Leases(held, fenced));
     }

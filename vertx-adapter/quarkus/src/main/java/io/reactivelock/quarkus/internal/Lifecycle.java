@@ -5,6 +5,7 @@ import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.DailyFenceCleanup;
+import io.reactivelock.shared.internal.StartupChecks;
 import jakarta.annotation.Priority;
 import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Shutdown;
@@ -16,6 +17,7 @@ import java.util.List;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -36,9 +38,14 @@ class Lifecycle {
     }
 
     /** Precedes the scheduler, which starts at priority 0. Flyway and Liquibase have run by then. */
-    void start(@Observes @Priority(-10) Startup event, Instance<GuardedDatabase> databases, LockedCalls calls) {
+    void start(
+            @Observes @Priority(-10) Startup event,
+            Instance<GuardedDatabase> databases,
+            LockedCalls calls,
+            LockBeans beans) {
         settings.unknownKeys.forEach(
                 key -> LOG.warn("The property {} has no effect in Quarkus; see docs/quarkus.md", key));
+        settings.warnings.forEach(LOG::warn);
         if (!settings.enforcedTables.isEmpty()
                 && (usage.hasFencedMethod(false) || !Feature.present().contains(Feature.SQL_CLIENT))) {
             throw new IllegalStateException(
@@ -47,8 +54,15 @@ class Lifecycle {
         }
         List<GuardedDatabase> guarded = databases.stream().filter(this::prepare).toList();
         if (usage.needsClient()) {
+            Mono<Void> probe = beans.probeSchema()
+                    .doOnError(e -> LOG.warn(
+                            "Could not verify the schema of the locks: {}. It comes from a migration or from"
+                                    + " reactive-lock.initialize-schema=always",
+                            e.getMessage()))
+                    .onErrorComplete();
             BlockingCalls.awaitUninterruptibly(locks.get()
                     .connect()
+                    .then(probe)
                     .timeout(settings.warmUpTimeout)
                     .doOnError(e -> LOG.warn("The lock store is not ready, so the first lock will connect again: " + e))
                     .onErrorComplete());
@@ -61,12 +75,24 @@ class Lifecycle {
         try {
             return database.prepare(usage, settings);
         } catch (FencingGuardException e) {
+            if (!failsStartup(e)) {
+                LOG.warn("Could not verify the schema of the fencing guard: {}", e.getMessage());
+                return true;
+            }
             throw new IllegalStateException(
                     "The fencing guard cannot start: " + e.getMessage()
                             + ". It needs PostgreSQL, MySQL or MariaDB, with the guard's schema from a migration or"
                             + " from reactive-lock.initialize-schema=always. Methods with fenced = false need no guard",
                     e);
         }
+    }
+
+    /** An unsupported database is a permanent failure without a driver's error. A change of the schema cannot wait. */
+    private boolean failsStartup(FencingGuardException failure) {
+        return StartupChecks.lacksGuardSchema(failure)
+                || (!failure.isTransient() && failure.getCause() == null)
+                || settings.initializesSchema
+                || !settings.enforcedTables.isEmpty();
     }
 
     private void scheduleCleanup(Duration age, List<GuardedDatabase> databases) {

@@ -13,6 +13,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.shared.internal.StartupChecks;
 import io.reactivelock.spi.LockBackend;
 import jakarta.annotation.Priority;
 import jakarta.enterprise.event.Observes;
@@ -30,25 +31,34 @@ import reactor.core.publisher.Mono;
 @Singleton
 class LockBeans {
     private volatile @Nullable LockClient created;
+    private volatile Mono<Void> schemaProbe = Mono.empty();
 
     /** Never falls back to another store, because instances that chose differently would not exclude each other. */
     @Produces
     @Singleton
     @DefaultBean
-    LockBackend backend(Settings settings, Instance<DataSource> pools) {
+    LockBackend backend(Settings settings, Instance<DataSource> pools, Instance<LibrarySchema> schemas) {
         if (!settings.storesLocksInDatabase) {
             RedisLockBackend redis = settings.redisUrl.isEmpty()
                     ? RedisLockBackend.create(applicationRedis(settings))
                     : RedisLockBackend.create(settings.redisUrl);
             return settings.keyPrefix.isEmpty() ? redis : redis.keyPrefix(settings.keyPrefix);
         }
+        schemas.forEach(LibrarySchema::activate);
         JdbcLockBackend jdbc =
                 JdbcLockBackend.create(defaultBean(pools, "reactive-lock.store=jdbc needs a default JDBC datasource"));
         if (settings.initializesSchema) {
             BlockingCalls.requireBlockingThread("Creating the schema of the locks");
             BlockingCalls.awaitUninterruptibly(jdbc.createSchema());
+        } else {
+            schemaProbe = Mono.defer(() -> StartupChecks.probeLockSchema(jdbc));
         }
         return jdbc;
+    }
+
+    /** Fails if the default backend lacks its tables. */
+    Mono<Void> probeSchema() {
+        return Mono.defer(() -> schemaProbe);
     }
 
     /** Rejects the settings that it cannot translate, because ignoring them could select another server or drop TLS. */

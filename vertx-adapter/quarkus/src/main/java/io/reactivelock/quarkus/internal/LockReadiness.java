@@ -1,5 +1,6 @@
 package io.reactivelock.quarkus.internal;
 
+import io.quarkus.arc.lookup.LookupUnlessProperty;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockException;
 import io.reactivelock.blocking.internal.BlockingCalls;
@@ -15,6 +16,7 @@ import reactor.core.publisher.Mono;
 /** Pings the lock store, unless the application does not use the client. */
 @Readiness
 @Singleton
+@LookupUnlessProperty(name = "management.health.reactive-lock.enabled", stringValue = "false", lookupIfMissing = true)
 class LockReadiness implements HealthCheck {
     /** Short, because the caller of the health endpoint waits for the ping. */
     private static final Duration LIMIT = Duration.ofSeconds(1);

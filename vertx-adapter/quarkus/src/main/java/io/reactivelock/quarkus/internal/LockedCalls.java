@@ -4,6 +4,7 @@ import io.quarkus.arc.ClientProxy;
 import io.reactivelock.LockClient;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.JobMethod;
+import io.reactivelock.shared.internal.AnnotatedLocks;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
 import java.lang.reflect.Method;
@@ -28,6 +29,8 @@ class LockedCalls {
 
     /** Runs a method's body under its locks. */
     interface Call {
+        LockedMethod method();
+
         @Nullable
         Object invoke(Object[] arguments, Callable<?> body) throws Exception;
     }
@@ -62,10 +65,23 @@ class LockedCalls {
         LockedMethod method = LockedMethod.of(source, settings.defaults);
         warnOfInnerRetry(method);
         LockClient locks = ClientProxy.unwrap(client.get());
+        warnIfUnsupported(method, locks);
         JobMethod job = method.locked().oncePerPeriod() ? jobs.register(method, locks) : null;
         return LockedMethod.isReactive(source)
                 ? UniCall.of(method, locks, method.locked().fenced() ? sessions.get() : null, job)
                 : BlockingCall.of(method, locks, jta.isResolvable() ? jta.get() : null, job);
+    }
+
+    private static void warnIfUnsupported(LockedMethod method, LockClient locks) {
+        try {
+            AnnotatedLocks.requireSupported(locks, method.options());
+        } catch (RuntimeException e) {
+            Loggers.getLogger(Locked.class)
+                    .warn(
+                            "The lock store rejects the settings of {}, so its calls will fail: {}",
+                            method.name(),
+                            e.getMessage());
+        }
     }
 
     /** A job is exempt, because a retry outside its lock would find the period used. */

@@ -5,8 +5,11 @@ import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.quarkus.Locked;
 import jakarta.enterprise.inject.build.compatible.spi.BeanInfo;
 import jakarta.enterprise.inject.build.compatible.spi.BuildCompatibleExtension;
+import jakarta.enterprise.inject.build.compatible.spi.ClassConfig;
 import jakarta.enterprise.inject.build.compatible.spi.Discovery;
+import jakarta.enterprise.inject.build.compatible.spi.Enhancement;
 import jakarta.enterprise.inject.build.compatible.spi.Messages;
+import jakarta.enterprise.inject.build.compatible.spi.MethodConfig;
 import jakarta.enterprise.inject.build.compatible.spi.Registration;
 import jakarta.enterprise.inject.build.compatible.spi.ScannedClasses;
 import jakarta.enterprise.inject.build.compatible.spi.Synthesis;
@@ -19,13 +22,18 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.eclipse.microprofile.config.ConfigProvider;
 
 /** The build step. It is a standard CDI extension, so the module needs no Quarkus deployment artifact. */
 public final class LockedExtension implements BuildCompatibleExtension {
+    private static final String ORM = "io.quarkus.hibernate.orm.runtime.";
+
     private final List<Feature> features = Feature.present();
     private final Set<String> lockedClasses = new LinkedHashSet<>();
     private final Set<String> injected = new HashSet<>();
     private final Set<String> provided = new HashSet<>();
+    private boolean hasOrmBeans;
+    private boolean interceptsSessions;
 
     @Discovery
     public void addBeans(ScannedClasses classes) {
@@ -39,6 +47,36 @@ public final class LockedExtension implements BuildCompatibleExtension {
                         Settings.class)
                 .forEach(type -> classes.add(type.getName()));
         features.forEach(feature -> feature.beanClasses().forEach(classes::add));
+        if (hasOrmOnJdbc()) {
+            String own = getClass().getPackageName() + ".";
+            classes.add(own + "CacheBypass");
+            classes.add(own + "CacheBypass$Lookup");
+            if (Settings.hasSchemaTenants(ConfigProvider.getConfig())) {
+                classes.add(own + "TenantSchemas");
+            }
+        }
+    }
+
+    private boolean hasOrmOnJdbc() {
+        return features.contains(Feature.JDBC) && features.contains(Feature.HIBERNATE_ORM);
+    }
+
+    /** Compares the names of all classes, because ArC fails if the annotation lists a class that is absent. */
+    @Enhancement(types = Object.class, withSubtypes = true)
+    public void interceptSessionLookups(ClassConfig type) {
+        if (!hasOrmOnJdbc() || !type.info().name().startsWith(ORM)) {
+            return;
+        }
+        hasOrmBeans = true;
+        if (type.info().name().equals(ORM + "TransactionSessions")) {
+            for (MethodConfig method : type.methods()) {
+                if (Set.of("getSession", "getStatelessSession")
+                        .contains(method.info().name())) {
+                    method.addAnnotation(CacheBypass.Lookup.class);
+                    interceptsSessions = true;
+                }
+            }
+        }
     }
 
     /** Looks only at beans, because a search of all classes makes ArC warn of the libraries' optional dependencies. */
@@ -90,6 +128,10 @@ public final class LockedExtension implements BuildCompatibleExtension {
                 && !provided.contains(LockClient.class.getName())) {
             messages.warn("@Locked does not use the application's MutinyLockClient, so their locks may be in different"
                     + " stores; produce a LockClient instead");
+        }
+        if (hasOrmBeans && !interceptsSessions && !lockedClasses.isEmpty()) {
+            messages.warn("With this version of Quarkus, @Locked cannot bypass Hibernate's second-level cache; do not"
+                    + " cache the entities that locked code updates");
         }
         injected.removeAll(provided);
         injected.removeIf(name -> !name.startsWith("io.reactivelock."));

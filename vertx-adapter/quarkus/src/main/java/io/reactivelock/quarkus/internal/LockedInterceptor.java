@@ -2,6 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.quarkus.Locked;
 import jakarta.annotation.Priority;
+import jakarta.enterprise.inject.spi.BeanContainer;
 import jakarta.inject.Inject;
 import jakarta.interceptor.AroundInvoke;
 import jakarta.interceptor.Interceptor;
@@ -16,15 +17,19 @@ class LockedInterceptor {
     static final int PRIORITY = Interceptor.Priority.PLATFORM_BEFORE + 190;
 
     private final LockedCalls calls;
+    private final BeanContainer beans;
 
     @Inject
-    LockedInterceptor(LockedCalls calls) {
+    LockedInterceptor(LockedCalls calls, BeanContainer beans) {
         this.calls = calls;
+        this.beans = beans;
     }
 
     @AroundInvoke
     @Nullable
     Object lock(InvocationContext invocation) throws Exception {
-        return calls.of(invocation.getMethod()).invoke(invocation.getParameters(), invocation::proceed);
+        LockedCalls.Call call = calls.of(invocation.getMethod());
+        EarlyValidation.run(beans, invocation, call.method());
+        return call.invoke(invocation.getParameters(), invocation::proceed);
     }
 }

@@ -2,6 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.shared.internal.AnnotatedLocks;
 import io.smallrye.mutiny.Uni;
 import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
@@ -30,8 +31,11 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
         options =
                 Settings.duration("maxHold", locked.maxHold(), options::maxHold).orElse(options);
         List<NameTemplate> names = Stream.of(locked.value())
-                .map(name -> NameTemplate.of(name, source))
+                .map(name -> NameTemplate.of(name, source, locked.each()))
                 .toList();
+        if (locked.each() && names.stream().noneMatch(NameTemplate::hasCollection)) {
+            throw new IllegalArgumentException("each = true needs a collection or an array, as in item:{skus}");
+        }
         return new LockedMethod(source, locked, names, options);
     }
 
@@ -56,9 +60,14 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
     CallLocks locksFor(Object[] arguments) {
         Map<String, LockRequest> sorted = new TreeMap<>();
         for (NameTemplate template : names) {
-            sorted.computeIfAbsent(
-                    template.resolve(arguments), name -> options.name(name).group(template.group()));
+            for (String each : template.resolve(arguments)) {
+                sorted.computeIfAbsent(each, name -> options.name(name).group(template.group()));
+                if (locked.each()) {
+                    AnnotatedLocks.requireFewLocks(sorted.size(), template.text());
+                }
+            }
         }
+        AnnotatedLocks.requireAnyLock(sorted.size(), names.get(0).text());
         return new CallLocks(List.copyOf(sorted.values()));
     }
 
@@ -68,9 +77,13 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
 
     /** Finds an annotation of the method or else of its class. It takes a name, because the type may be missing. */
     Optional<Annotation> annotation(String type) {
-        return Stream.of(source.getAnnotations(), source.getDeclaringClass().getAnnotations())
-                .flatMap(Stream::of)
+        return annotations()
                 .filter(annotation -> annotation.annotationType().getName().equals(type))
                 .findFirst();
+    }
+
+    Stream<Annotation> annotations() {
+        return Stream.of(source.getAnnotations(), source.getDeclaringClass().getAnnotations())
+                .flatMap(Stream::of);
     }
 }

@@ -3,6 +3,7 @@ package io.reactivelock.quarkus.internal;
 import io.reactivelock.LockRequest;
 import io.reactivelock.quarkus.Locked;
 import io.smallrye.mutiny.Uni;
+import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
@@ -98,9 +99,10 @@ final class MethodValidator {
                     features.contains(Feature.HIBERNATE_REACTIVE),
                     "a Uni is fenced only with Hibernate Reactive; make the method blocking for Hibernate ORM, use"
                             + " MutinyFencingGuard.lockAndWrite for the SQL client" + OPT_OUT);
-            require(
-                    method.transactionType().isEmpty(),
-                    "@Transactional on a Uni cannot be fenced; use @WithTransaction" + OPT_OUT);
+            if (method.transactionType().isPresent()) {
+                validateTransactional(method);
+                return;
+            }
             require(
                     !features.contains(Feature.PANACHE)
                             || method.annotation(WITH_TRANSACTION)
@@ -109,6 +111,19 @@ final class MethodValidator {
                     "only a transaction of the default persistence unit is fenced; add @WithTransaction"
                             + " without attributes" + OPT_OUT);
         }
+    }
+
+    /** On an event loop, where a fenced Uni runs, the annotation joins the guarded transaction instead of JTA. */
+    private void validateTransactional(LockedMethod method) {
+        require(
+                features.contains(Feature.REACTIVE_TRANSACTIONAL),
+                "@Transactional on a Uni cannot be fenced in this version of Quarkus; use @WithTransaction" + OPT_OUT);
+        Transactional transaction =
+                (Transactional) method.annotation(Transactional.class.getName()).orElseThrow();
+        require(
+                transaction.value() == TxType.REQUIRED && transaction.dontRollbackOn().length == 0,
+                "a fenced Uni has one transaction, which any failure rolls back; use @Transactional without a type and"
+                        + " dontRollbackOn" + OPT_OUT);
     }
 
     private void validateBlocking(LockedMethod method) {

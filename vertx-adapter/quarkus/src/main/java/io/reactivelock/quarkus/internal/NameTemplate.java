@@ -4,13 +4,16 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.shared.internal.AnnotatedLocks;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
+import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
+import java.lang.reflect.TypeVariable;
 import java.math.BigInteger;
 import java.time.LocalDate;
 import java.time.YearMonth;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -19,7 +22,7 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -27,8 +30,9 @@ import org.jspecify.annotations.Nullable;
  * A lock name with placeholders such as {@code {sku}} and {@code {order.id}}.
  *
  * @param group the name under which meters count its locks
+ * @param parts each returns its text, or the text of each element of its collection
  */
-record NameTemplate(String group, List<Function<Object[], String>> parts) {
+record NameTemplate(String text, String group, List<Function<Object[], List<String>>> parts, boolean hasCollection) {
     private static final Pattern PLACEHOLDER = Pattern.compile("(?<![#$])\\{(\\w+(?:\\.\\w+)*)}");
 
     /** The remains of a mistyped placeholder, with which all calls would share one lock. */
@@ -45,29 +49,50 @@ record NameTemplate(String group, List<Function<Object[], String>> parts) {
             Integer.class,
             Short.class);
 
-    static NameTemplate of(String template, Method method) {
+    private static final String ID_RULE =
+            "} must be a string, an integer, a UUID, a date or an enum, but has the type ";
+
+    /** With {@code allowsCollection}, one placeholder may be a collection or an array. */
+    static NameTemplate of(String template, Method method, boolean allowsCollection) {
         if (template.isBlank()
                 || MISTAKE.matcher(PLACEHOLDER.matcher(template).replaceAll("")).find()) {
             throw new IllegalArgumentException(
                     "a lock name must look like item:{sku} or order:{order.id}, but was '" + template + "'");
         }
-        List<Function<Object[], String>> parts = new ArrayList<>();
+        List<Function<Object[], List<String>>> parts = new ArrayList<>();
+        boolean hasCollection = false;
         Matcher placeholders = PLACEHOLDER.matcher(template);
         for (String literal : PLACEHOLDER.split(template, -1)) {
-            parts.add(arguments -> literal);
+            parts.add(arguments -> List.of(literal));
             if (placeholders.find()) {
-                parts.add(placeholder(placeholders.group(1), method));
+                Placeholder placeholder = placeholder(placeholders.group(1), method);
+                if (placeholder.isCollection() && (hasCollection || !allowsCollection)) {
+                    throw new IllegalArgumentException(
+                            "{" + placeholder.path() + "} is a collection, which needs each ="
+                                    + " true, and must be the only one in its lock name");
+                }
+                hasCollection |= placeholder.isCollection();
+                parts.add(placeholder::read);
             }
         }
         // The request rejects a template that is too long, or has characters that no lock name may have.
-        return new NameTemplate(AnnotatedLocks.groupOf(LockRequest.of(template).name(), "{"), parts);
+        String group = AnnotatedLocks.groupOf(LockRequest.of(template).name(), "{");
+        return new NameTemplate(template, group, parts, hasCollection);
     }
 
-    String resolve(Object[] arguments) {
-        return parts.stream().map(part -> part.apply(arguments)).collect(Collectors.joining());
+    /** Returns the name, or one for each element of the collection. */
+    List<String> resolve(Object[] arguments) {
+        List<String> names = List.of("");
+        for (Function<Object[], List<String>> part : parts) {
+            List<String> texts = part.apply(arguments);
+            names = names.stream()
+                    .flatMap(start -> texts.stream().map(start::concat))
+                    .toList();
+        }
+        return names;
     }
 
-    private static Function<Object[], String> placeholder(String path, Method method) {
+    private static Placeholder placeholder(String path, Method method) {
         String[] steps = path.split("\\.", -1);
         List<String> names =
                 Stream.of(method.getParameters()).map(Parameter::getName).toList();
@@ -83,27 +108,52 @@ record NameTemplate(String group, List<Function<Object[], String>> parts) {
             getters.add(getter);
             type = getter.type().returnType();
         }
-        if (!ID_TYPES.contains(type) && !type.isEnum() && !type.isPrimitive()) {
+        boolean isCollection = type.isArray() || Collection.class.isAssignableFrom(type);
+        // A type variable is erased to a bound such as Object, so only each call can check its value.
+        boolean mayBeErased = steps.length > 1 || method.getGenericParameterTypes()[index] instanceof TypeVariable;
+        boolean mayBeId = mayBeErased ? ID_TYPES.stream().anyMatch(type::isAssignableFrom) : ID_TYPES.contains(type);
+        if (!mayBeId && !isCollection && !type.isEnum() && !type.isPrimitive()) {
             throw new IllegalArgumentException(
-                    "{" + path + "} must be a string, an integer, a UUID, a date or an enum, but" + " has the type "
-                            + type.getSimpleName() + "; name a property, as in {" + path + ".id}");
+                    "{" + path + ID_RULE + type.getSimpleName() + "; name a property, as in {" + path + ".id}");
         }
-        return arguments -> read(arguments[index], getters, path);
+        return new Placeholder(path, index, getters, type, isCollection);
     }
 
-    private static String read(@Nullable Object argument, List<MethodHandle> getters, String path) {
-        Object value = argument;
-        try {
-            for (MethodHandle getter : getters) {
-                value = value == null ? null : getter.invoke(value);
+    private record Placeholder(
+            String path, int index, List<MethodHandle> getters, Class<?> type, boolean isCollection) {
+        List<String> read(Object[] arguments) {
+            Object value = arguments[index];
+            try {
+                for (MethodHandle getter : getters) {
+                    value = value == null ? null : getter.invoke(value);
+                }
+            } catch (Throwable e) {
+                throw new IllegalArgumentException("cannot read {" + path + "} for a lock name", e);
             }
-        } catch (Throwable e) {
-            throw new IllegalArgumentException("cannot read {" + path + "} for a lock name", e);
+            return value == null || !isCollection
+                    ? List.of(text(value))
+                    : elements(value).map(this::text).toList();
         }
-        if (value == null) {
-            throw new IllegalArgumentException("{" + path + "} in a lock name must not be null");
+
+        private static Stream<?> elements(Object value) {
+            return value instanceof Collection<?> collection
+                    ? collection.stream()
+                    : IntStream.range(0, Array.getLength(value)).mapToObj(i -> Array.get(value, i));
         }
-        return value instanceof Enum<?> constant ? constant.name() : value.toString();
+
+        private String text(@Nullable Object value) {
+            if (value == null) {
+                throw new IllegalArgumentException("{" + path + "} in a lock name must not be null");
+            }
+            if (value instanceof Enum<?> constant) {
+                return constant.name();
+            }
+            if (!type.isPrimitive() && ID_TYPES.stream().noneMatch(id -> id.isInstance(value))) {
+                throw new IllegalArgumentException(
+                        "{" + path + ID_RULE + value.getClass().getSimpleName());
+            }
+            return value.toString();
+        }
     }
 
     /** Prefers a method, because Panache replaces an entity's public fields with getters after the validation. */

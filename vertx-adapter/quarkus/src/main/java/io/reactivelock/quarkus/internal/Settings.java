@@ -9,6 +9,7 @@ import io.reactivelock.shared.internal.Texts;
 import jakarta.inject.Singleton;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.StreamSupport;
 import org.eclipse.microprofile.config.Config;
 
 /** The {@code reactive-lock} properties, which have the same names as in Spring. */
@@ -27,6 +29,7 @@ final class Settings {
 
     final boolean storesLocksInDatabase;
     final boolean initializesSchema;
+    final boolean bypassesCache;
     final String redisUrl;
     final String keyPrefix;
     final LockRequest defaults;
@@ -38,7 +41,10 @@ final class Settings {
     /** The keys that the constructor has not read, such as those that only Spring has. */
     final Set<String> unknownKeys = new HashSet<>();
 
+    final List<String> warnings = new ArrayList<>();
+
     private final Config config;
+    private final Set<String> knownKeys = new HashSet<>();
 
     Settings(Config config) {
         this.config = config;
@@ -46,13 +52,12 @@ final class Settings {
             if (key.startsWith(ENFORCE)) {
                 config.getOptionalValue(key, String.class)
                         .ifPresent(sql -> enforcedTables.put(key.substring(ENFORCE.length()), sql));
-            } else if (key.startsWith(PREFIX)) {
-                unknownKeys.add(key);
             }
         }
         storesLocksInDatabase = choice("store", "jdbc", "redis").orElse(false);
         initializesSchema = choice("initialize-schema", "always", "never")
                 .orElse(LaunchMode.current().isDevOrTest());
+        bypassesCache = choice("hibernate.bypass-cache", "true", "false").orElse(true);
         redisUrl = read("redis.url");
         keyPrefix = read("key-prefix");
         warmUpTimeout = duration("warm-up-timeout", time -> time).orElse(Duration.ofSeconds(10));
@@ -65,6 +70,44 @@ final class Settings {
         request = duration("defaults.lease-time", request::leaseTime).orElse(request);
         request = duration("defaults.wait-time", request::waitTime).orElse(request);
         defaults = duration("defaults.max-hold", request::maxHold).orElse(request);
+        for (String key : config.getPropertyNames()) {
+            if (isIgnored(key)) {
+                unknownKeys.add(key);
+            }
+        }
+    }
+
+    /**
+     * Also finds a misspelled prefix. Quarkus lists an environment variable with dots in place of dashes, so such a key
+     * counts as read if its property has a value.
+     */
+    private boolean isIgnored(String key) {
+        String plain = withoutSeparators(key);
+        if (!plain.startsWith("reactivelock") || key.startsWith(ENFORCE) || !key.contains(".")) {
+            return false;
+        }
+        if (key.startsWith(PREFIX)) {
+            return !knownKeys.contains(key);
+        }
+        return knownKeys.stream()
+                .filter(known -> withoutSeparators(known).equals(plain))
+                .findAny()
+                .map(known -> get(known, "").isEmpty() && !get(key, "").isEmpty())
+                .orElse(key.startsWith("reactive.lock.") && !key.startsWith("reactive.lock.fencing.enforce."));
+    }
+
+    private static String withoutSeparators(String key) {
+        return key.replaceAll("[-._]", "").toLowerCase(Locale.ROOT);
+    }
+
+    /** Returns whether a persistence unit has a schema for each tenant. The build fixes this setting. */
+    static boolean hasSchemaTenants(Config config) {
+        return StreamSupport.stream(config.getPropertyNames().spliterator(), false)
+                .filter(key -> key.matches("quarkus\\.hibernate[-.]orm\\.(.+\\.)?multitenant"))
+                .anyMatch(key -> config.getOptionalValue(key, String.class)
+                        .orElse("")
+                        .strip()
+                        .equalsIgnoreCase("schema"));
     }
 
     /** Returns any property of the application. */
@@ -82,7 +125,7 @@ final class Settings {
     }
 
     private String read(String name) {
-        unknownKeys.remove(PREFIX + name);
+        knownKeys.add(PREFIX + name);
         return get(PREFIX + name, "");
     }
 
@@ -95,7 +138,11 @@ final class Settings {
     }
 
     private <T> Optional<T> duration(String name, Function<Duration, T> use) {
-        return duration(PREFIX + name, read(name), use);
+        String text = read(name);
+        if (text.matches("\\d+M")) {
+            warnings.add(PREFIX + name + "=" + text + " means minutes, not months. Write m for minutes, or d for days");
+        }
+        return duration(PREFIX + name, text, use);
     }
 
     /** Parses and uses a duration unless its text is empty. A failure of either step names the setting. */

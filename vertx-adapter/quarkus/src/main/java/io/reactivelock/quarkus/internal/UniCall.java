@@ -15,6 +15,7 @@ import io.reactivelock.recipes.internal.JobMethod;
 import io.reactivelock.recipes.internal.JobTrigger;
 import io.reactivelock.shared.internal.SingleTryLockClient;
 import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.infrastructure.Infrastructure;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -41,7 +42,8 @@ record UniCall(
     @Override
     public Uni<Object> invoke(Object[] arguments, Callable<?> body) {
         if (fence == null) {
-            return Uni.createFrom().deferred(() -> run(arguments, body));
+            boolean staysOnWorker = Infrastructure.canCallerThreadBeBlocked() && !needsEventLoop();
+            return Uni.createFrom().deferred(() -> staysOnWorker ? runOnWorker(arguments, body) : run(arguments, body));
         }
         return Caller.uni(Caller::sessionState).chain(state -> switch (state) {
             case NONE, TRANSACTION -> run(arguments, body);
@@ -53,6 +55,18 @@ record UniCall(
                 throw new IllegalStateException(
                         method.name() + " was called while " + SessionState.OPEN_SESSION_ADVICE);
         });
+    }
+
+    /** Panache's annotations open a session of Hibernate Reactive. */
+    private boolean needsEventLoop() {
+        return method.annotations()
+                .anyMatch(each -> each.annotationType().getName().startsWith("io.quarkus.hibernate.reactive."));
+    }
+
+    private Uni<Object> runOnWorker(Object[] arguments, Callable<?> body) {
+        WorkerBody worker = new WorkerBody();
+        Uni<?> placed = worker.call(() -> proceed(body));
+        return worker.around(run(arguments, () -> placed));
     }
 
     private Uni<Object> run(Object[] arguments, Callable<?> body) {

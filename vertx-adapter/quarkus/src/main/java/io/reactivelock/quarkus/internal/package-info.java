@@ -4,6 +4,8 @@
  * <p>During the build, {@code LockedExtension} adds the beans of each {@code Feature} and runs {@code MethodValidator}.
  * At startup, {@code Lifecycle} prepares what the application uses. {@code LockedInterceptor} then passes each call to
  * a {@code UniCall}, or to a {@code BlockingCall}, whose transactions {@code JtaFence} checks.
+ *
+ * <p>{@code CacheBypass} and {@code TenantSchemas} adapt Hibernate ORM's caches and tenants to the locks.
  */
 @NullMarked
 package io.reactivelock.quarkus.internal;

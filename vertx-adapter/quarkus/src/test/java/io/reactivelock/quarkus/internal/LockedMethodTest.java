@@ -7,8 +7,10 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.quarkus.Locked;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class LockedMethodTest {
@@ -22,6 +24,11 @@ class LockedMethodTest {
                 waitTime = "2h",
                 maxHold = "PT3H")
         void transfer(String from, String to);
+
+        @Locked(
+                value = {"item:{skus}:stock", "shelf:{shelves}"},
+                each = true)
+        void sell(List<?> skus, int[] shelves);
     }
 
     @Test
@@ -48,6 +55,25 @@ class LockedMethodTest {
                 .isLessThanOrEqualTo(Duration.ofHours(1));
         assertThatThrownBy(() -> new CallLocks(requests, System.nanoTime() - 2 * hour).request(1))
                 .isInstanceOf(LockTimeoutException.class);
+    }
+
+    @Test
+    void takesALockForEachElement() {
+        assertThat(sell(List.of("pear", "apple", "pear"), 2))
+                .extracting(LockRequest::name)
+                .containsExactly("item:apple:stock", "item:pear:stock", "shelf:2");
+        assertThat(sell(List.of(), IntStream.range(0, 100).toArray())).hasSize(100);
+        assertThatThrownBy(() -> sell(List.of(), IntStream.range(0, 101).toArray()))
+                .hasMessageContaining("more than 100");
+        assertThatThrownBy(() -> sell(List.of())).hasMessageContaining("has no lock");
+        assertThatThrownBy(() -> sell(Arrays.asList("a", null))).hasMessageContaining("must not be null");
+        assertThatThrownBy(() -> sell(List.of(1.5))).hasMessageContaining("has the type Double");
+    }
+
+    private static List<LockRequest> sell(List<?> skus, int... shelves) {
+        return LockedMethod.of(Fixtures.method(Bank.class, "sell"), LockRequest.of("defaults"))
+                .locksFor(new Object[] {skus, shelves})
+                .requests();
     }
 
     private List<LockRequest> requests(Object... arguments) {

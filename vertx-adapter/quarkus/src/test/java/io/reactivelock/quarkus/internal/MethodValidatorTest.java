@@ -39,10 +39,19 @@ class MethodValidatorTest {
         }
 
         @Locked("a")
-        @Transactional
-        Uni<Void> uniUnderJta() {
+        @Transactional(dontRollbackOn = IllegalStateException.class)
+        Uni<Void> uniThatCommitsAFailure() {
             return DONE;
         }
+
+        @Locked(value = "a:{ids}", fenced = false)
+        void listWithoutEach(List<Long> ids) {}
+
+        @Locked(value = "a:{ids}:{ids}", fenced = false, each = true)
+        void twoLists(List<Long> ids) {}
+
+        @Locked(value = "a:{id}", fenced = false, each = true)
+        void eachWithoutList(long id) {}
 
         @Locked(value = "a", fenced = false)
         Multi<Void> multi() {
@@ -127,7 +136,10 @@ class MethodValidatorTest {
         "optionalTransaction, add @Transactional",
         "uniWithoutTransaction, add @WithTransaction",
         "otherUnit, default persistence unit",
-        "uniUnderJta, use @WithTransaction",
+        "uniThatCommitsAFailure, any failure rolls back",
+        "listWithoutEach, needs each = true",
+        "twoLists, the only one",
+        "eachWithoutList, needs a collection",
         "multi, outlast the lock",
         "future, outlast the lock",
         "unnamed, needs a lock name",
@@ -159,6 +171,23 @@ class MethodValidatorTest {
                 .singleElement()
                 .asString()
                 .contains("only with Hibernate Reactive");
+    }
+
+    static class TransactionalUni {
+        @Locked("a")
+        @Transactional
+        Uni<Void> sell() {
+            return DONE;
+        }
+    }
+
+    @Test
+    void acceptsATransactionalUniOnlyWhereQuarkusDoes() {
+        assertThat(errors(TransactionalUni.class, Feature.values())).isEmpty();
+        assertThat(errors(TransactionalUni.class, Feature.HIBERNATE_REACTIVE))
+                .singleElement()
+                .asString()
+                .contains("use @WithTransaction");
     }
 
     static class Overriding extends Blocking {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import java.lang.reflect.Method;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,10 +50,10 @@ class NameTemplateTest {
         "region-{order.customer.region}-stock, region-3-stock, region"
     })
     void insertsArgumentsAsPlainText(String text, String name, String group) {
-        NameTemplate template = NameTemplate.of(text, SHIP);
+        NameTemplate template = NameTemplate.of(text, SHIP, false);
 
         assertThat(template.resolve(new Object[] {"{size}$1", new Order(7, new Customer()), Size.SMALL}))
-                .isEqualTo(name);
+                .containsExactly(name);
         assertThat(template.group()).isEqualTo(group);
     }
 
@@ -70,17 +71,35 @@ class NameTemplateTest {
     })
     void rejectsAWrongTemplate(String text, String reason) {
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> NameTemplate.of(text, SHIP))
+                .isThrownBy(() -> NameTemplate.of(text, SHIP, false))
                 .withMessageContaining(reason);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"{sku}", "{order.customer.name}"})
     void rejectsANullValue(String text) {
-        NameTemplate template = NameTemplate.of(text, SHIP);
+        NameTemplate template = NameTemplate.of(text, SHIP, false);
 
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> template.resolve(new Object[] {null, new Order(7, null), null}))
                 .withMessage(text + " in a lock name must not be null");
+    }
+
+    interface Repository<I> {
+        void save(I id, Named<String> owner, Object anything);
+    }
+
+    @Test
+    void checksAGenericIdInEachCall() {
+        Method save = Fixtures.method(Repository.class, "save");
+        NameTemplate template = NameTemplate.of("{id}:{owner.name}", save, false);
+
+        assertThat(template.resolve(new Object[] {7L, new Customer(), ""})).containsExactly("7:ann");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> template.resolve(new Object[] {new Customer(), new Customer(), ""}))
+                .withMessageContaining("has the type Customer");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> NameTemplate.of("{anything}", save, false))
+                .withMessageContaining("has the type Object");
     }
 }

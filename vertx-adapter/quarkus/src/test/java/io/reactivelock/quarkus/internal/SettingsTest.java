@@ -36,14 +36,26 @@ class SettingsTest {
                 .withMessageContainingAll("reactive-lock." + key, rule);
     }
 
+    @ParameterizedTest
+    @CsvSource({"3M, 1", "3m, 0", "90d, 0"})
+    void warnsOfAUnitThatLooksLikeMonths(String age, int warnings) {
+        assertThat(Fixtures.settings("reactive-lock.fencing.cleanup-age=" + age).warnings)
+                .hasSize(warnings)
+                .allMatch(warning -> warning.contains("cleanup-age=3M means minutes"));
+    }
+
     @Test
     void findsUnknownKeys() {
         Settings settings = Fixtures.settings(
                 "reactive-lock.lease-time=5s",
                 "reactive-lock.key-prefix=shop",
+                "reactive.lock.key.prefix=shop",
+                "reactive.lock.redis.uri=redis://localhost",
+                "reactivelock.store=jdbc",
                 "reactive-lock.fencing.enforce.item=sku");
 
-        assertThat(settings.unknownKeys).containsExactly("reactive-lock.lease-time");
+        assertThat(settings.unknownKeys)
+                .containsExactlyInAnyOrder("reactive-lock.lease-time", "reactive.lock.redis.uri", "reactivelock.store");
         assertThat(settings.enforcedTables).isEqualTo(Map.of("item", "sku"));
     }
 

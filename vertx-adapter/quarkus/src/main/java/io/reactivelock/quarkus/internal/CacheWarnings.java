@@ -1,0 +1,68 @@
+package io.reactivelock.quarkus.internal;
+
+import io.quarkus.hibernate.orm.runtime.JPAConfig;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.shared.internal.AnnotatedLocks;
+import jakarta.enterprise.event.Observes;
+import jakarta.enterprise.event.Startup;
+import jakarta.enterprise.inject.Instance;
+import jakarta.inject.Singleton;
+import java.util.Set;
+import java.util.TreeSet;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/** Warns at startup where a lock holder can still read Hibernate's second-level cache. */
+@Singleton
+class CacheWarnings {
+    private static final Logger LOG = Loggers.getLogger(Locked.class);
+
+    void warn(@Observes Startup event, Instance<JPAConfig> hibernate, LockUsage usage, Settings settings) {
+        if (!settings.bypassesCache || usage.methods().isEmpty() || !hibernate.isResolvable()) {
+            return;
+        }
+        try {
+            inspect(hibernate.get(), usage, settings);
+        } catch (LinkageError otherVersion) {
+            LOG.warn("Could not look for cached entities in this version of Quarkus: " + otherVersion);
+        }
+    }
+
+    private static void inspect(JPAConfig hibernate, LockUsage usage, Settings settings) {
+        Set<String> cached = new TreeSet<>();
+        Set<String> naturalIds = new TreeSet<>();
+        for (var unit : hibernate.getEntityManagerFactories()) {
+            unit.getItem2()
+                    .unwrap(SessionFactoryImplementor.class)
+                    .getMappingMetamodel()
+                    .forEachEntityDescriptor(entity -> {
+                        if (entity.canReadFromCache() && entity.isMutable()) {
+                            cached.add(entity.getEntityName());
+                        }
+                        if (entity.hasNaturalIdCache()
+                                && entity.getNaturalIdMapping().isMutable()) {
+                            naturalIds.add(entity.getEntityName());
+                        }
+                    });
+        }
+        if (!naturalIds.isEmpty()) {
+            LOG.warn(AnnotatedLocks.naturalIdWarning(naturalIds));
+        }
+        usage.methods().stream()
+                .map(method -> LockedMethod.of(method, settings.defaults))
+                .filter(method -> !cached.isEmpty() && opensOwnSession(method))
+                .forEach(method -> LOG.warn(
+                        "{} returns a Uni and is not fenced, so it can read an outdated copy of {} from the"
+                                + " second-level cache. Fence it, or do not cache the entities that it updates",
+                        method.name(),
+                        cached));
+    }
+
+    private static boolean opensOwnSession(LockedMethod method) {
+        return LockedMethod.isReactive(method.source())
+                && !method.locked().fenced()
+                && (method.transactionType().isPresent()
+                        || method.annotation(MethodValidator.WITH_TRANSACTION).isPresent());
+    }
+}
