@@ -21,7 +21,8 @@ class SessionBeans {
         if (!settings.get("quarkus.hibernate-orm.datasource", "<default>").equals("<default>")) {
             throw new IllegalStateException(rule + ", or the application's own MutinyFencingGuard and FencedSessions");
         }
-        return FencedSessions.create(guards.get(), LockBeans.defaultBean(factories, rule));
+        return FencedSessions.create(guards.get(), LockBeans.defaultBean(factories, rule))
+                .bypassCache(settings.bypassesCache);
     }
 
     @Produces
