@@ -15,10 +15,13 @@ import io.reactivelock.spring.shapes.JdbcShop.Router;
 import io.reactivelock.testservers.Ports;
 import io.reactivelock.testservers.PostgresCopy;
 import io.reactivelock.testservers.PostgresServer;
+import java.sql.Connection;
+import java.sql.Statement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -139,6 +142,37 @@ class JdbcPoolsTest {
 
         assertThat(main.sold("plain", sku)).isOne();
         assertThat(shop.context().getBean(DataSource.class)).isSameAs(pool);
+    }
+
+    /** HikariCP closes its handle at SQLSTATE 0A000, and the physical connection on a new thread, which must wait. */
+    @Test
+    void givesNoAdviceAboutJtaIfThePoolEvictsAConnection(CapturedOutput output) {
+        Semaphore gate = new Semaphore(1);
+        HikariDataSource pool = shop.pool(main);
+        pool.setThreadFactory(task -> new Thread(() -> {
+            gate.acquireUninterruptibly();
+            gate.release();
+            task.run();
+        }));
+        startWithSecond(pool);
+        DataSource source = shop.context().getBean("second", DataSource.class);
+
+        shop.sales()
+                .locked(
+                        sku,
+                        () -> assertThatThrownBy(() -> {
+                                    try (Connection connection = source.getConnection();
+                                            Statement sql = connection.createStatement()) {
+                                        connection.setAutoCommit(false);
+                                        gate.acquireUninterruptibly();
+                                        sql.execute("SELECT count(*) FROM plain FOR UPDATE");
+                                    } finally {
+                                        gate.release();
+                                    }
+                                })
+                                .hasMessageContaining("FOR UPDATE is not allowed"));
+
+        assertThat(output).doesNotContain("under JTA");
     }
 
     @Test

@@ -94,6 +94,14 @@ public final class KnownPools {
     }
 
     /**
+     * Returns whether the pool may close a handle because JTA has ended its transaction. HikariCP never does. It closes
+     * the handle at a fatal error, and the physical connection a moment later, which rolls back.
+     */
+    public static boolean mayJoinJta(DataSource source) {
+        return find(source).filter(found -> found.kind() instanceof HikariKind).isEmpty();
+    }
+
+    /**
      * Begins to evict a connection from its pool. Returns empty if no supported pool recognises the connection. If the
      * pool's internals are hidden, it warns once and returns an eviction that reports failure.
      */
