@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
+import org.springframework.boot.context.properties.source.ConfigurationProperty;
 import org.springframework.boot.context.properties.source.ConfigurationPropertyName;
+import org.springframework.boot.context.properties.source.ConfigurationPropertySource;
 import org.springframework.boot.context.properties.source.ConfigurationPropertySources;
 import org.springframework.boot.context.properties.source.IterableConfigurationPropertySource;
 import org.springframework.context.ApplicationContextInitializer;
@@ -24,7 +26,7 @@ import reactor.util.Loggers;
 final class UnknownProperties implements ApplicationContextInitializer<ConfigurableApplicationContext> {
     private static final Logger LOG = Loggers.getLogger(UnknownProperties.class);
     private static final String NAME = "(?:reactive[-.]?lock|management\\.endpoint\\.locks)\\.[^\"]+";
-    private static final Pattern OURS = Pattern.compile(NAME);
+    private static final Pattern OURS = Pattern.compile("(?:spring\\.)?" + NAME);
     private static final Pattern GROUP = Pattern.compile("\\.[^.]+\\.");
     private static final Pattern ENTRY = Pattern.compile("\"name\": \"(" + NAME + ")\",\\s*\"type\": \"([^\"]+)");
 
@@ -44,18 +46,33 @@ final class UnknownProperties implements ApplicationContextInitializer<Configura
                 for (ConfigurationPropertyName name : names) {
                     if (OURS.matcher(name.toString()).matches() && !isKnown(name, isVariable, types)) {
                         warn(name, types.keySet());
+                    } else if (!isVariable && isGroupWithValue(name, source, types)) {
+                        LOG.warn("Reactive Lock ignores the value of {}. Set a property of that group instead", name);
                     }
                 }
             }
         }
     }
 
-    /** Suggests the matching properties if the name only lacks its group, such as {@code defaults}. */
+    /** The metadata lists groups too, so {@code fencing: required} has a known name. An empty section is harmless. */
+    private static boolean isGroupWithValue(
+            ConfigurationPropertyName name, ConfigurationPropertySource source, Map<String, String> types) {
+        if (!OURS.matcher(name + ".any").matches()
+                || types.keySet().stream()
+                        .noneMatch(known -> name.isAncestorOf(ConfigurationPropertyName.adapt(known, '.')))) {
+            return false;
+        }
+        ConfigurationProperty property = source.getConfigurationProperty(name);
+        return property != null && !property.getValue().toString().isEmpty();
+    }
+
+    /** Suggests the matching properties if the name only lacks its group, or has the prefix {@code spring}. */
     private static void warn(ConfigurationPropertyName name, Set<String> properties) {
-        String given = withoutSeparators(name.toString());
+        String given = withoutSeparators(name.toString().replaceFirst("^spring\\.", ""));
         List<String> candidates = properties.stream()
-                .filter(property -> withoutSeparators(GROUP.matcher(property).replaceFirst("."))
-                        .equals(given))
+                .filter(property -> withoutSeparators(property).equals(given)
+                        || withoutSeparators(GROUP.matcher(property).replaceFirst("."))
+                                .equals(given))
                 .sorted()
                 .toList();
         if (candidates.isEmpty() && UNLISTED.matcher(name.toString()).matches()) {

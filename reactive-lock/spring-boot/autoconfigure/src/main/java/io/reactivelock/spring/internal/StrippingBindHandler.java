@@ -18,7 +18,7 @@ import reactor.util.Loggers;
 
 /**
  * Binds this library's properties without surrounding whitespace or a byte order mark, and warns about durations
- * without a unit.
+ * with a missing or misleading unit.
  */
 public final class StrippingBindHandler extends AbstractBindHandler {
     private static final Logger LOG = Loggers.getLogger(StrippingBindHandler.class);

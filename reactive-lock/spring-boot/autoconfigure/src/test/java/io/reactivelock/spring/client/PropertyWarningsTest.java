@@ -92,6 +92,26 @@ class PropertyWarningsTest {
     }
 
     @Test
+    void warnsAboutMonthsAValueForAGroupAndSpringsPrefix(CapturedOutput log) {
+        start(
+                        Map.of("REACTIVELOCK_MYSQL", "a"),
+                        "--reactive-lock.defaults.max-hold=3M",
+                        "--reactive-lock.defaults.lease-time=PT1M",
+                        "--reactive-lock.client=s3cret",
+                        "--reactive-lock.client.max-waiters=5",
+                        "--reactive-lock.fencing=",
+                        "--spring.reactive-lock.fencing.required=true")
+                .close();
+
+        assertThat(log)
+                .containsOnlyOnce("means minutes, not months")
+                .containsOnlyOnce("ignores the value of")
+                .contains("max-hold=3M means", "value of reactive-lock.client.")
+                .contains("Did you mean reactive-lock.fencing.required?")
+                .doesNotContain("s3cret");
+    }
+
+    @Test
     void keepsAPaddedConsumerBecauseStoredKeysUseIt(CapturedOutput log) {
         String name = "reactive-lock.idempotency.consumer";
         try (var context = start(Map.of(), "--" + name + "=shop ")) {
