@@ -4,6 +4,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.FencingPolicy;
 import io.reactivelock.spring.internal.databases.Guards;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import org.jspecify.annotations.Nullable;
@@ -19,18 +20,21 @@ import reactor.core.scheduler.Schedulers;
  *
  * <p>The first call queries the database. If the query fails, the call fails and the next call queries again, because
  * an unfenced method could overwrite a later holder's data. A missing schema is cached only after startup, because
- * startup code may still create it.
+ * startup code may still create it. With {@code fencing.required}, a call during startup gets the guard regardless, and
+ * so fails without the schema.
  */
 final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
     static final String GUARD = "fencingGuard";
 
     private final ConfigurableListableBeanFactory beans;
     private final @Nullable R2dbcFencingGuard probe;
+    private final boolean isRequired;
     private volatile boolean hasStarted;
     private volatile boolean hasNoSchema;
 
     GuardIfUsed(ConfigurableListableBeanFactory beans, Guards guards, FencingGuardProperties properties) {
         this.beans = beans;
+        this.isRequired = FencingPolicy.isRequired(beans);
         FencingGuardOptions options = properties.options();
         // No observers: they would count a missing schema as a failure.
         this.probe = guards.areAvailable() ? guards.create(options) : null;
@@ -56,7 +60,7 @@ final class GuardIfUsed implements ApplicationListener<ApplicationReadyEvent> {
         return SqlSchema.existsForGuard(guard)
                 .onErrorMap(FencingGuardException.class, GuardIfUsed::probeFailed)
                 .doOnNext(exists -> hasNoSchema = isFinal && !exists)
-                .filter(exists -> exists)
+                .filter(exists -> exists || (isRequired && !isFinal))
                 // Spring may have to create the bean, which can block.
                 .flatMap(exists -> Mono.fromCallable(this::bean).subscribeOn(Schedulers.boundedElastic()));
     }

@@ -2,10 +2,12 @@ package io.reactivelock.spring.fenced;
 
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spring.internal.FencingPolicy;
 import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.internal.pools.ConnectionFactoryPostProcessor;
 import io.reactivelock.spring.internal.pools.FencedPools;
+import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
@@ -54,8 +56,11 @@ public final class FencedAutoConfiguration {
     @Bean(FencedPools.NAME)
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     @ConditionalOnMissingBean(search = SearchStrategy.CURRENT)
-    static FencedPools fencedPools(Environment environment) {
-        return new FencedPools(StrippingBindHandler.binder(environment), LockStore.MEMORY.isSelectedIn(environment));
+    static FencedPools fencedPools(Environment environment, BeanFactory beans) {
+        return new FencedPools(
+                StrippingBindHandler.binder(environment),
+                LockStore.MEMORY.isSelectedIn(environment),
+                FencingPolicy.toleratesMissingGuard(beans));
     }
 
     @Bean

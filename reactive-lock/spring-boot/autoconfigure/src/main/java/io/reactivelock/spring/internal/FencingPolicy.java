@@ -25,7 +25,7 @@ public final class FencingPolicy {
                 || LockStore.MEMORY.isSelectedIn(environment(beans));
     }
 
-    /** Describes a method or pool that violates {@link #REQUIRED}. */
+    /** Describes a method that violates {@link #REQUIRED}. */
     public static String violation(String subject, String reason) {
         return REQUIRED + " is true, but " + subject + " is not fenced: " + reason + ".";
     }

@@ -147,7 +147,8 @@ class PropertySpellingTest {
                     String.valueOf(context.getBeanDefinition("lockBackend").getDescription()));
             FencedPools pools = new FencedPools(
                     StrippingBindHandler.binder(context.getEnvironment()),
-                    LockStore.MEMORY.isSelectedIn(context.getEnvironment()));
+                    LockStore.MEMORY.isSelectedIn(context.getEnvironment()),
+                    false);
             outcome.put(
                     "pools",
                     List.of(

@@ -12,13 +12,17 @@ import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.Locked.Fencing;
 import io.reactivelock.spring.internal.pools.PoolState;
+import io.reactivelock.spring.shapes.TwoPools.Access;
+import io.reactivelock.spring.shapes.TwoPools.Api;
 import io.reactivelock.spring.shapes.UnfencedMethodsTest.Demanding;
 import io.reactivelock.spring.shapes.UnfencedMethodsTest.Early;
 import io.reactivelock.spring.shapes.UnfencedMethodsTest.Hidden;
 import io.reactivelock.spring.shapes.UnfencedMethodsTest.Leading;
 import io.reactivelock.spring.shapes.UnfencedMethodsTest.Reactive;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import java.sql.Connection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
@@ -26,12 +30,19 @@ import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import reactor.core.publisher.Mono;
 
 /** With {@code reactive-lock.fencing.required}, the warnings of {@link UnfencedMethodsTest} become failures. (E23) */
@@ -43,7 +54,11 @@ class RequiredFencingTest {
     @AutoClose
     private final JdbcShop shop = new JdbcShop();
 
+    @AutoClose
+    private final TwoPools twoPools = new TwoPools();
+
     private final Site main = Site.shared("main");
+    private final String sku = Site.newSku();
 
     static class Exempt {
         @Locked(name = "mail", fenced = Fencing.FALSE)
@@ -148,7 +163,6 @@ class RequiredFencingTest {
                 REQUIRED);
         main.execute("ALTER DATABASE " + late.name() + " ALLOW_CONNECTIONS true");
         JdbcTemplate sql = new JdbcTemplate(shop.context().getBean("late", DataSource.class));
-        String sku = Site.newSku();
         Runnable sale = () -> shop.sales().locked(sku, () -> sql.execute(Site.sale("strict", sku)));
 
         assertThatThrownBy(sale::run).hasStackTraceContaining("the pool 'late' is not fenced");
@@ -156,6 +170,90 @@ class RequiredFencingTest {
         sale.run();
 
         assertThat(late.sold("strict", sku)).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rejectsTheWritesOfARunnerUntilItHasCreatedTheSchema(Api api) {
+        Site second = Site.create();
+        Runnable sale = () -> twoPools.run(sku, false, null, Site.sale("plain", sku));
+        ApplicationRunner runner = arguments -> {
+            assertThatThrownBy(sale::run).hasStackTraceContaining("the pool 'second' is not fenced");
+            second.withGuard();
+            sale.run();
+        };
+
+        twoPools.start(
+                api,
+                main,
+                second,
+                Access.DEFAULT,
+                beans -> beans.registerBean(ApplicationRunner.class, () -> runner),
+                REQUIRED);
+
+        assertThat(second.sold("plain", sku)).isOne();
+    }
+
+    /** The primary database lacks the schema too, so on R2DBC no guard exists yet. */
+    @ParameterizedTest
+    @EnumSource
+    void rejectsAWriteDuringBeanCreation(Api api) {
+        Site bare = Site.create();
+        Consumer<GenericApplicationContext> seed =
+                initializing(beans -> twoPools.run(sku, false, null, Site.sale("plain", sku)));
+
+        assertThatThrownBy(() -> twoPools.start(api, bare, bare, Access.DEFAULT, seed, REQUIRED, NO_SCHEMA))
+                .hasMessageContaining("'seed'");
+
+        assertThat(bare.sold("plain", sku)).isZero();
+    }
+
+    @Test
+    void rejectsAWriteOnAConnectionFromBeforeTheLock() {
+        Site bare = Site.create();
+        Consumer<GenericApplicationContext> seed = initializing(beans -> {
+            JdbcTemplate sql = new JdbcTemplate(beans.getBean("second", DataSource.class));
+            sql.execute((Connection open) -> {
+                JdbcTemplate earlier = new JdbcTemplate(new SingleConnectionDataSource(open, true));
+                beans.getBean(JdbcShop.Sales.class).locked(sku, () -> earlier.execute(Site.sale("plain", sku)));
+                return true;
+            });
+        });
+
+        assertThatThrownBy(() -> twoPools.start(Api.JDBC, main, bare, Access.DEFAULT, seed, REQUIRED))
+                .hasMessageContaining("'seed'");
+
+        assertThat(bare.sold("plain", sku)).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void runsNoLockedMethodIfAPoolHasNoProxy(boolean duringBeanCreation) {
+        AtomicBoolean hasRun = new AtomicBoolean();
+        Consumer<GenericApplicationContext> sale =
+                beans -> beans.getBean(JdbcShop.Sales.class).locked(sku, () -> hasRun.set(true));
+        Consumer<GenericApplicationContext> caller = duringBeanCreation
+                ? initializing(sale)
+                : beans -> beans.registerBean(ApplicationRunner.class, () -> arguments -> sale.accept(beans));
+
+        assertFails(onJdbc(JdbcShop.Sales.class)
+                        .andThen(caller)
+                        .andThen(beans -> beans.getBeanFactory().registerSingleton("early", shop.pool(main))))
+                .hasMessageContaining("the pool 'early' is not fenced");
+
+        assertThat(hasRun).isFalse();
+    }
+
+    @Test
+    @ExtendWith(OutputCaptureExtension.class)
+    void warnsIfConnectionFencingIsOff(CapturedOutput output) {
+        start(onJdbc(Hidden.class), "reactive-lock.fencing.connections=false").close();
+
+        assertThat(output).containsOnlyOnce("is true, but reactive-lock.fencing.connections is false");
+    }
+
+    private static Consumer<GenericApplicationContext> initializing(Consumer<GenericApplicationContext> work) {
+        return beans -> beans.registerBean("seed", InitializingBean.class, () -> () -> work.accept(beans));
     }
 
     private Consumer<GenericApplicationContext> onJdbc(Class<?>... services) {

@@ -32,20 +32,16 @@ record Site(String host, int port, String name, String user, String password, bo
 
     /** Returns such a database on MariaDB or MySQL. */
     static Site sharedOnMySql(String key) {
-        return SHARED.computeIfAbsent("mysql " + key, first -> {
-            MySqlDatabase created = MySqlServer.shared().newDatabase();
-            created.execute(
-                    "CREATE TABLE plain (sku varchar(80) PRIMARY KEY, sold int NOT NULL)",
-                    "CREATE TABLE `strict` LIKE plain");
-            return new Site(
-                            created.host(),
-                            created.port(),
-                            created.name(),
-                            created.username(),
-                            created.password(),
-                            true)
-                    .withGuard();
-        });
+        return SHARED.computeIfAbsent(
+                "mysql " + key, first -> create(MySqlServer.shared()).withGuard());
+    }
+
+    static Site create(MySqlServer server) {
+        MySqlDatabase created = server.newDatabase();
+        created.execute(
+                "CREATE TABLE plain (sku varchar(80) PRIMARY KEY, sold int NOT NULL)",
+                "CREATE TABLE `strict` LIKE plain");
+        return new Site(created.host(), created.port(), created.name(), created.username(), created.password(), true);
     }
 
     static Site create() {
@@ -79,7 +75,9 @@ record Site(String host, int port, String name, String user, String password, bo
     }
 
     String r2dbcUrl() {
-        return "r2dbc:postgresql://%s:%s@%s:%d/%s"
+        return (isMySql
+                        ? "r2dbc:mariadb://%s:%s@%s:%d/%s?allowPublicKeyRetrieval=true"
+                        : "r2dbc:postgresql://%s:%s@%s:%d/%s")
                 .formatted(user, password.isEmpty() ? "none" : password, host, port, name);
     }
 

@@ -3,6 +3,9 @@ package io.reactivelock.spring.internal.aop;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.spring.internal.FencingPolicy;
+import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.pools.FencedPools;
 import io.reactivelock.spring.internal.pools.PoolPostProcessor;
 import java.lang.reflect.Method;
@@ -10,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiConsumer;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -73,6 +77,33 @@ public final class FencingVerifier {
         waiting.forEach(Runnable::run);
     }
 
+    /** Fails startup if fencing is required and a pool has no proxy. Call this before runners and jobs start. */
+    void verifyPools() {
+        if (beans.containsBean(FencedPools.NAME) && FencingPolicy.isRequired(beans) && LockUse.ofFence(beans)) {
+            FencedPools pools = beans.getBean(FencedPools.NAME, FencedPools.class);
+            pools.use(beans);
+            pools.requireProxied(StartupException::new);
+        }
+    }
+
+    /**
+     * If fencing is required, rejects a call during bean creation that is already known to be unfenced. It creates no
+     * pool and no guard, because their dependencies may be in creation.
+     */
+    void verifyEarlyCall(Method method, Class<?> targetClass) {
+        Class<?> userClass = ClassUtils.getUserClass(targetClass);
+        RequiredFencing required = new RequiredFencing(beans, method, userClass);
+        if (!required.applies()) {
+            return;
+        }
+        if (beans.containsBean(FencedPools.NAME)) {
+            new Verification(beans, method, userClass).rejectKnownProblems();
+        }
+        if (!beans.containsBean(GuardResolver.IF_USED)) {
+            required.requireGuard();
+        }
+    }
+
     /** The verification of one method. Inner class to avoid a hard dependency on the guard. */
     private record Verification(ConfigurableListableBeanFactory beans, Method method, Class<?> targetClass) {
         private static final String ADVICE =
@@ -89,13 +120,34 @@ public final class FencingVerifier {
         private record FencedLock(@Nullable FencingGuard guard, boolean namesGuard) {}
 
         void verifyLocked(List<MergedAnnotation<Locked>> annotations, FenceUsageTracker tracker) {
-            List<FencedLock> locks = annotations.stream()
+            verify(fencedLocks(annotations), annotations.size(), "set fenced = FALSE", tracker);
+        }
+
+        void rejectKnownProblems() {
+            FencedPools pools = beans.getBean(FencedPools.NAME, FencedPools.class);
+            if (!pools.isOn()) {
+                return;
+            }
+            Stream.of(JDBC_PROCESSOR, R2DBC_PROCESSOR)
+                    .forEach(name -> findProcessor(name).ifPresent(PoolPostProcessor::reportEarlyBeans));
+            fencedLocks(LockedAnnotations.find(method, targetClass)).stream()
+                    .filter(this::needsPool)
+                    .flatMap(lock -> findProblem(lock).stream())
+                    .forEach(new RequiredFencing(beans, method, targetClass)::rejectUnfenced);
+            pools.requireProxied(StartupException::new);
+        }
+
+        private List<FencedLock> fencedLocks(List<MergedAnnotation<Locked>> annotations) {
+            return annotations.stream()
                     .filter(LockedAnnotations::isFenced)
                     .map(each -> new FencedLock(
                             GuardResolver.findBean(each, beans).orElse(null),
                             !each.getString("guard").isEmpty()))
                     .toList();
-            verify(locks, annotations.size(), "set fenced = FALSE", tracker);
+        }
+
+        private boolean needsPool(FencedLock lock) {
+            return lock.guard() == null || processorName(lock.guard()).isPresent();
         }
 
         /** A leader uses every guard, because {@code @LeaderOnly} can neither select one nor disable fencing. */
@@ -115,10 +167,7 @@ public final class FencingVerifier {
          */
         private void verify(List<FencedLock> locks, int lockCount, String readOnlyAdvice, FenceUsageTracker tracker) {
             FencedPools pools = beans.getBean(FencedPools.NAME, FencedPools.class);
-            List<FencedLock> fenced = locks.stream()
-                    .filter(each ->
-                            each.guard() == null || processorName(each.guard()).isPresent())
-                    .toList();
+            List<FencedLock> fenced = locks.stream().filter(this::needsPool).toList();
             if (fenced.isEmpty() || !pools.isOn()) {
                 return;
             }

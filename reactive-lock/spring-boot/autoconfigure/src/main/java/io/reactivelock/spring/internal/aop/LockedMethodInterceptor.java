@@ -56,6 +56,7 @@ public final class LockedMethodInterceptor implements LockUse.Methods, SmartInit
     private final @Nullable BlockingTransactionPolicy blockingPolicy;
     private final @Nullable ReactiveTransactionPolicy reactivePolicy;
     private volatile boolean hasFenced;
+    private volatile boolean isVerified;
 
     public LockedMethodInterceptor(ConfigurableListableBeanFactory beans, PeriodicJobRegistry jobs) {
         this.jobs = jobs;
@@ -91,6 +92,8 @@ public final class LockedMethodInterceptor implements LockUse.Methods, SmartInit
     public void afterSingletonsInstantiated() {
         parseLazyBeans();
         verifier.verifyPending();
+        verifier.verifyPools();
+        isVerified = true;
     }
 
     /** Parses the methods of lazy beans, so that lazy initialization does not affect the startup checks. */
@@ -107,7 +110,11 @@ public final class LockedMethodInterceptor implements LockUse.Methods, SmartInit
         ProxyMethodInvocation call = (ProxyMethodInvocation) invocation;
         Object target = call.getThis();
         Class<?> targetClass = target == null ? call.getMethod().getDeclaringClass() : target.getClass();
-        return get(call.getMethod(), targetClass).invoke(call);
+        LockedMethod method = get(call.getMethod(), targetClass);
+        if (!isVerified) {
+            verifier.verifyEarlyCall(AopUtils.getMostSpecificMethod(call.getMethod(), targetClass), targetClass);
+        }
+        return method.invoke(call);
     }
 
     /**

@@ -45,7 +45,8 @@ record RequiredFencing(ConfigurableListableBeanFactory beans, Method method, Cla
         }
     }
 
-    private boolean applies() {
+    /** Returns whether fencing is required, and the method is not exempt. */
+    boolean applies() {
         List<MergedAnnotation<Locked>> annotations = annotations();
         boolean isExempt = !annotations.isEmpty() && annotations.stream().noneMatch(LockedAnnotations::isFenced);
         return !isExempt && FencingPolicy.isRequired(beans);

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,13 +38,20 @@ public final class FencedPools implements PoolReport {
     private final boolean isOn;
     private final boolean isInMemory;
     private final List<String> excluded;
+    private final PoolRequirement requirement;
     private volatile Function<PoolFence, Mono<Void>> setUp = fence -> Mono.empty();
     private volatile FencingGuardOptions options = FencingGuardOptions.defaults();
     private volatile boolean hasStarted;
     private volatile boolean isUsed;
 
-    /** Binds its settings manually, because the post-processors need them before property beans can be bound. */
-    public FencedPools(Binder binder, boolean isInMemory) {
+    /**
+     * Binds its settings manually, because the post-processors need them before property beans can be bound.
+     *
+     * @param toleratesMissingGuard whether a database without a guard is acceptable even if fencing is required
+     */
+    public FencedPools(Binder binder, boolean isInMemory, boolean toleratesMissingGuard) {
+        this.requirement = new PoolRequirement(
+                binder.bind(PoolRequirement.PROPERTY, Boolean.class).orElse(false), toleratesMissingGuard);
         this.isOn =
                 binder.bind("reactive-lock.fencing.connections", Boolean.class).orElse(true);
         this.isInMemory = isInMemory;
@@ -59,6 +67,30 @@ public final class FencedPools implements PoolReport {
     /** Returns whether the locks are in memory, as in development. The guard's schema is then optional. */
     public boolean isInMemory() {
         return isInMemory;
+    }
+
+    PoolRequirement requirement() {
+        return requirement;
+    }
+
+    /**
+     * Applies {@code reactive-lock.fencing.required} to the latest state of each pool.
+     *
+     * @param failure creates the exception from the problem and the fix
+     */
+    public void requireFenced(BiFunction<String, String, RuntimeException> failure) {
+        fences.stream()
+                .filter(fence -> !fence.isWrapper())
+                .forEach(fence -> requirement.check(fence.name(), fence.probeResult(), failure));
+        requireProxied(failure);
+    }
+
+    /**
+     * Like {@link #requireFenced}, but only for the pools without a proxy. Their checkouts cannot be denied, so call
+     * this before locked code runs.
+     */
+    public void requireProxied(BiFunction<String, String, RuntimeException> failure) {
+        unproxied.forEach((name, reason) -> requirement.check(name, ProbeResult.of(reason), failure));
     }
 
     /** Registers a pool. A router's targets are named {@code router[key]}, and are excluded together with it. */
@@ -174,8 +206,9 @@ public final class FencedPools implements PoolReport {
      *
      * @param read runs {@link ProbeResult#tokenQuery} for a lock on the connection that the holder will get,
      *     because the pool's next connection may lead to another replica
+     * @return false if no fenced pool can be the replica's primary, so that there was nothing to wait for
      */
-    Mono<Void> awaitReplica(
+    Mono<Boolean> awaitReplica(
             PoolFence replica,
             ProbeResult found,
             Map<String, FencingToken> tokens,
@@ -187,9 +220,10 @@ public final class FencedPools implements PoolReport {
                 .collectList()
                 .flatMap(primaries -> primaries.isEmpty()
                         ? Mono.fromRunnable(() -> replica.warnOfUnfenced(found.with(PoolState.LONE_REPLICA)))
+                                .thenReturn(false)
                         : Flux.fromIterable(tokens.entrySet())
                                 .concatMap(held -> awaitToken(replica, primaries, held.getKey(), held.getValue(), read))
-                                .then());
+                                .then(Mono.just(true)));
     }
 
     /** The primary pool can be fenced without a probe, and then does not know the name of its database yet. */
@@ -239,8 +273,9 @@ public final class FencedPools implements PoolReport {
                 .filter(fence -> !fence.isWrapper())
                 .map(fence -> {
                     ProbeResult found = fence.probeResult();
-                    boolean isAlone =
-                            found.state().isReplica() && fences.stream().noneMatch(other -> isPrimary(other, found));
+                    boolean isAlone = found.state().isReplica()
+                            && found.state().isHarmless()
+                            && fences.stream().noneMatch(other -> isPrimary(other, found));
                     return line(fence.name(), isAlone ? PoolState.LONE_REPLICA : found.state());
                 });
         return Stream.concat(proxied, unproxied.entrySet().stream().map(one -> line(one.getKey(), one.getValue())))

@@ -6,6 +6,7 @@ import io.reactivelock.blocking.internal.BorrowLimit;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.blocking.internal.WrappedBorrow;
+import io.reactivelock.blocking.internal.WriteFencing;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -118,20 +119,45 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
         ProbeResult result;
         try {
             result = probe.run();
+            if (!leases.isEmpty() && result.state() != PoolState.FENCED) {
+                await(pools.requirement().checkAtCheckout(name(), result));
+            }
         } catch (SQLException | RuntimeException e) {
             try (connection) {
                 throw e;
             }
         }
         if (leases.isEmpty() && result.state() != PoolState.FENCED) {
-            return connection; // only lock holders cause a warning, or wait for a replica
+            return watchWrites(connection, result); // only lock holders cause a warning, or wait for a replica
         }
         ConnectionMode mode = modeFor(result);
         if (mode == ConnectionMode.UNFENCED) {
-            return connection;
+            return watchWrites(connection, result);
         }
         recordUse();
-        return mode == ConnectionMode.FENCED ? guard().fenced(connection) : awaitReplica(connection, result, leases);
+        return mode == ConnectionMode.FENCED
+                ? guard().fenced(connection)
+                : watchWrites(awaitReplica(connection, result, leases), result);
+    }
+
+    /** Wraps an unfenced connection if a lock holder's write on it must be fenced or rejected. */
+    private Connection watchWrites(Connection connection, ProbeResult result) throws SQLException {
+        PoolState state = result.state();
+        if (state == PoolState.FLAGGED) {
+            return writeFencing().fenceWrites(connection);
+        }
+        if (!pools.requirement().isRequired() || result.rejectsWrites()) {
+            return connection;
+        }
+        if (state == PoolState.FLAGGED_UNFENCED) {
+            return writeFencing().rejectWrites(connection, PoolRequirement.violation(name(), state));
+        }
+        // The borrower may take a lock later. Its write then fails, unless the pool can be fenced by then.
+        return isOneDatabase() && state.mayChange() ? writeFencing().fenceWrites(connection) : connection;
+    }
+
+    private WriteFencing writeFencing() throws SQLException {
+        return guard().dataSource().unwrap(WriteFencing.class);
     }
 
     private void recordUse() {
@@ -211,7 +237,7 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
         return new SQLException(failure.getMessage(), failure);
     }
 
-    private static void await(Mono<Void> step) throws SQLException {
+    private static void await(Mono<?> step) throws SQLException {
         try {
             BlockingCalls.awaitUninterruptibly(step);
         } catch (FencingException e) {
@@ -239,7 +265,7 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
     void probe(Connection connection, WrappedBorrow borrow) throws SQLException {
         if (probeIfNeeded(connection, true).state() == PoolState.FENCED && requiresSchema()) {
             String database = runProbe(connection, true, false).database();
-            setProbeResult(new ProbeResult(PoolState.FENCED, false, database));
+            setProbeResult(new ProbeResult(PoolState.FENCED, ProbeResult.ReadOnly.NO, true, database));
         }
     }
 

@@ -123,6 +123,9 @@ final class JdbcRouterFence extends JdbcPoolFence {
         if (isShared && result.state() == PoolState.FENCED) {
             throw rejectCheckout(PoolState.SHARED, null);
         }
+        if (isShared && result.state() == PoolState.FLAGGED) {
+            result = result.with(PoolState.FLAGGED_UNFENCED); // the wrapper's commit would bypass the guard
+        }
         if (state() != PoolState.SHARED) {
             setProbeResult(result);
         }

@@ -27,7 +27,11 @@ import reactor.util.Loggers;
  * no schema, no privileges, or another product     a plain connection, and a warning is logged
  * </pre>
  *
- * <p>On the primary JDBC pool, a missing schema fails the lock holder instead, unless the locks are in memory.
+ * <p>On the primary JDBC pool, a missing schema fails the lock holder instead, unless the locks are in memory. With
+ * {@code fencing.required}, the last row fails it on any pool, unless the server rejects writes.
+ *
+ * <p>A connection can be read-only and still write: with JDBC's flag, or in a READ WRITE transaction, which Spring
+ * begins on R2DBC. Its reads are those of a replica, and the subclasses fence or reject its writes.
  */
 public abstract class PoolFence {
     private static final Logger LOG = Loggers.getLogger(FencedPools.NAME);
@@ -201,6 +205,9 @@ public abstract class PoolFence {
     final ConnectionMode modeFor(ProbeResult found) {
         if (found.state() == PoolState.FENCED) {
             return ConnectionMode.FENCED;
+        }
+        if (found.state() == PoolState.FLAGGED_UNFENCED) {
+            warnOfUnfenced(found);
         }
         if (isOneDatabase && found.state().isReplica()) {
             return ConnectionMode.REPLICA;

@@ -239,12 +239,26 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
         Stream.of(beans.getBeanNamesForType(type, false, false))
                 .filter(name -> pools.isOn() && beans.findAnnotationOnBean(name, Lazy.class, false) == null)
                 .forEach(name -> BeanDefinitionInspector.created(beans, name, type));
-        names().stream()
-                .filter(name -> !processed.contains(name))
-                // A refresh-scoped proxy is not post-processed, but each of its targets is.
-                .filter(name -> !beans.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name)))
+        unprocessedBeans()
                 .forEach(name -> pools.addUnproxied(
                         name, beans.containsSingleton(name) ? PoolState.TOO_EARLY : PoolState.UNASKED));
+    }
+
+    /**
+     * Reports the pool beans that were created before this post-processor, without creating any. It skips factory beans,
+     * which may not have created their pool yet.
+     */
+    public final void reportEarlyBeans() {
+        unprocessedBeans()
+                .filter(name -> beans.containsSingleton(name) && !beans.isFactoryBean(name))
+                .forEach(name -> pools.addUnproxied(name, PoolState.TOO_EARLY));
+    }
+
+    private Stream<String> unprocessedBeans() {
+        return names().stream()
+                .filter(name -> !processed.contains(name))
+                // A refresh-scoped proxy is not post-processed, but each of its targets is.
+                .filter(name -> !beans.containsBeanDefinition(ScopedProxyUtils.getTargetBeanName(name)));
     }
 
     /**

@@ -9,22 +9,44 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of the schema probe, a query that checks whether a connection can be fenced.
  *
+ * @param hasPrivileges whether the database has the guard's schema, and the user may advance its fences
  * @param database the name of the database, or empty if no query was sent
  */
-public record ProbeResult(PoolState state, boolean isReadOnly, String database) {
+public record ProbeResult(PoolState state, ReadOnly readOnly, boolean hasPrivileges, String database) {
+    /** What makes a connection read-only. */
+    enum ReadOnly {
+        NO,
+        /** Only the JDBC flag, which is a hint. Depending on the driver, the server still accepts writes. */
+        FLAG,
+        /** The server rejects the session's writes, unless a transaction is declared READ WRITE. */
+        SESSION,
+        /** The server is a standby, or is read-only as a whole. */
+        SERVER
+    }
+
     /**
-     * Both probes return one string: a read-only flag, an access level and the database name. The levels are 0 (no
-     * schema), 1 (no privileges), 2 (read access) and 3 (write access).
+     * Both probes return one string: a read-only mode, an access level and the database name. The modes are 0
+     * (writable), 1 (server), 2 (PostgreSQL session) and 3 (MySQL session). The levels are 0 (no schema), 1 (no
+     * privileges), 2 (read access) and 3 (write access). The mode of the current transaction does not count, because
+     * pgjdbc derives it from the flag.
      */
     private static final String POSTGRES_PROBE = """
-            SELECT pg_catalog.concat(pg_catalog.current_setting('transaction_read_only')::pg_catalog.bool::pg_catalog.int4,
+            SELECT pg_catalog.concat(CASE WHEN pg_catalog.pg_is_in_recovery() THEN 1
+                WHEN pg_catalog.current_setting('default_transaction_read_only')::pg_catalog.bool THEN 2 ELSE 0 END,
               CASE WHEN guard IS NULL THEN 0 WHEN pg_catalog.has_table_privilege(guard, 'UPDATE') THEN 3
                 WHEN pg_catalog.has_table_privilege(guard, 'SELECT') THEN 2 ELSE 1 END, pg_catalog.current_database())
             FROM pg_catalog.to_regclass('fencing_guard') AS guard""";
 
-    /** {@code information_schema} lists only the objects on which the user has a privilege. */
+    /**
+     * {@code information_schema} lists only the objects on which the user has a privilege. MariaDB skips the first
+     * versioned comment, and MySQL the second. MariaDB 11.1 has renamed the variable.
+     */
     private static final String MYSQL_PROBE = """
-            SELECT CONCAT(IF(CAST(@@global.read_only AS CHAR) IN ('0', 'OFF') AND NOT @@global.innodb_read_only, '0', '1'),
+            SELECT CONCAT(CASE WHEN CAST(@@global.read_only AS CHAR) NOT IN ('0', 'OFF') OR @@global.innodb_read_only THEN '1'
+                WHEN FALSE /*!50720 OR @@session.transaction_read_only */ /*M! OR EXISTS (
+                  SELECT 1 FROM information_schema.session_variables
+                  WHERE variable_name IN ('TX_READ_ONLY', 'TRANSACTION_READ_ONLY') AND variable_value = 'ON') */
+                THEN '3' ELSE '0' END,
               CASE WHEN NOT EXISTS (SELECT 1 FROM information_schema.tables
                   WHERE table_schema = DATABASE() AND table_name = 'fencing_guard') THEN '0'
                 WHEN EXISTS (SELECT 1 FROM information_schema.routines
@@ -33,7 +55,7 @@ public record ProbeResult(PoolState state, boolean isReadOnly, String database) 
 
     /** Returns a result that is known without a query. */
     static ProbeResult of(PoolState state) {
-        return new ProbeResult(state, false, "");
+        return new ProbeResult(state, ReadOnly.NO, false, "");
     }
 
     /** Returns the probe's SQL for a database product, or null if the guard does not support it. */
@@ -58,20 +80,42 @@ public record ProbeResult(PoolState state, boolean isReadOnly, String database) 
     /**
      * Parses the value that the {@linkplain #query probe} has returned.
      *
-     * @param isDeclaredReadOnly whether the pool marks its connections as read-only
+     * @param isFlagged whether the pool marks its connections as read-only
      */
-    static ProbeResult parse(String reply, boolean isDeclaredReadOnly) {
-        boolean isReadOnly = isDeclaredReadOnly || reply.charAt(0) == '1';
-        PoolState state = switch (reply.charAt(1)) {
+    static ProbeResult parse(String reply, boolean isFlagged) {
+        char level = reply.charAt(1);
+        boolean hasPrivileges = level == '3';
+        ReadOnly readOnly = switch (reply.charAt(0)) {
+            case '0' -> isFlagged ? ReadOnly.FLAG : ReadOnly.NO;
+            case '1' -> ReadOnly.SERVER;
+            case '2' -> ReadOnly.SESSION;
+            // MySQL's checks work in a read-only session, so it is fenced unless its pool is meant for reads.
+            default -> hasPrivileges && !isFlagged ? ReadOnly.NO : ReadOnly.SESSION;
+        };
+        PoolState state = switch (level) {
             case '0' -> PoolState.NO_SCHEMA;
             case '1' -> PoolState.NO_RIGHT;
-            case '2' -> isReadOnly ? PoolState.REPLICA : PoolState.NO_RIGHT;
-            default -> isReadOnly ? PoolState.REPLICA : PoolState.FENCED;
+            default ->
+                switch (readOnly) {
+                    case NO -> hasPrivileges ? PoolState.FENCED : PoolState.NO_RIGHT;
+                    case FLAG -> hasPrivileges ? PoolState.FLAGGED : PoolState.FLAGGED_UNFENCED;
+                    case SESSION, SERVER -> PoolState.REPLICA;
+                };
         };
-        return new ProbeResult(state, isReadOnly, reply.substring(2));
+        return new ProbeResult(state, readOnly, hasPrivileges, reply.substring(2));
+    }
+
+    /** Returns whether the pool or its server is read-only, so that the starter must not change its schema. */
+    public boolean isReadOnly() {
+        return readOnly != ReadOnly.NO;
+    }
+
+    /** Returns whether the server has confirmed that it rejects the connection's writes. */
+    boolean rejectsWrites() {
+        return readOnly == ReadOnly.SESSION || readOnly == ReadOnly.SERVER;
     }
 
     ProbeResult with(PoolState other) {
-        return new ProbeResult(other, isReadOnly, database);
+        return new ProbeResult(other, readOnly, hasPrivileges, database);
     }
 }

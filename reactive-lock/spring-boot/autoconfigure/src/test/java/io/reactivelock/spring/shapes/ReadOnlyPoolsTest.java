@@ -1,0 +1,137 @@
+package io.reactivelock.spring.shapes;
+
+import static io.reactivelock.spring.shapes.TwoPools.READ;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.spring.shapes.TwoPools.Access;
+import io.reactivelock.spring.shapes.TwoPools.Api;
+import io.reactivelock.testservers.MySqlServer;
+import io.reactivelock.testservers.PostgresCopy;
+import io.reactivelock.testservers.PostgresServer;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.boot.test.system.CapturedOutput;
+import org.springframework.boot.test.system.OutputCaptureExtension;
+
+/** Only the server decides that a pool cannot write. (E23) */
+@ExtendWith(OutputCaptureExtension.class)
+@Tag("full")
+class ReadOnlyPoolsTest {
+    private static final String REQUIRED = "reactive-lock.fencing.required=true";
+
+    @AutoClose
+    private final TwoPools application = new TwoPools();
+
+    private final String sku = Site.newSku();
+
+    private static Site shared(String key, boolean isMySql) {
+        return isMySql ? Site.sharedOnMySql(key) : Site.shared(key);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "JDBC, FLAG, false, false",
+        "JDBC, FLAG, true, false",
+        "JDBC, FLAG, true, true",
+        "R2DBC, SESSION, false, true"
+    })
+    void fencesTheWritesThatTheServerAccepts(Api api, Access access, boolean isMySql, boolean inTransaction) {
+        Site main = shared("main", isMySql);
+        application.start(api, main, main, access, REQUIRED);
+        String sale = main.ownSale("plain", sku);
+
+        application.run(sku, inTransaction, null, sale);
+        assertThatThrownBy(() -> application.run(sku, inTransaction, main, sale))
+                .hasStackTraceContaining("is stale");
+
+        assertThat(main.sold("plain", sku)).isOne();
+    }
+
+    /** The flagged pool may lead to a replica that accepts writes, where an advance would break replication. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void advancesNoFenceForTheReadsOfAFlaggedPool(boolean isMySql) {
+        Site other = shared("other", isMySql);
+        application.start(Api.JDBC, shared("main", isMySql), other, Access.FLAG);
+
+        application.run(sku, false, null, READ);
+        application.run(sku, true, null, READ);
+
+        assertThat(other.number("SELECT count(*) FROM fencing_guard WHERE resource = 'item:" + sku + "'"))
+                .isZero();
+    }
+
+    @Test
+    void warnsOfAFlaggedPoolWithoutPrivilegesAndRejectsItsWrites(CapturedOutput output) {
+        Site main = Site.create().withGuard();
+        main.execute(("CREATE USER %1$s PASSWORD 'secret'; GRANT SELECT ON fencing_guard TO %1$s;"
+                        + " GRANT ALL ON plain TO %1$s")
+                .formatted(main.name()));
+        Site reader = new Site(main.host(), main.port(), main.name(), main.name(), "secret", false);
+        application.start(Api.JDBC, main, reader, Access.FLAG, REQUIRED);
+        assertThat(output).contains("Not fenced: [second], because it is marked read-only");
+
+        application.run(sku, false, null, "SELECT pg_sleep(0)");
+        assertThatThrownBy(() -> application.run(sku, false, null, Site.sale("plain", sku)))
+                .hasStackTraceContaining("the pool 'second' is not fenced");
+
+        assertThat(main.sold("plain", sku)).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"JDBC, false", "JDBC, true", "R2DBC, false", "R2DBC, true"})
+    void acceptsAReadOnlySessionWithoutTheSchema(Api api, boolean isMySql) {
+        Site bare = isMySql ? Site.create(MySqlServer.shared()) : Site.create();
+        application.start(api, shared("main", isMySql), bare, Access.SESSION, REQUIRED);
+
+        application.run(sku, true, null, READ);
+        assertThatThrownBy(() -> application.run(sku, true, null, bare.ownSale("plain", sku)))
+                .rootCause()
+                .hasMessageFindingMatch("read-only|READ ONLY");
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("nightly")
+    void requiresFencingOnceAStandbyIsPromoted(Api api) {
+        try (PostgresServer server = PostgresServer.start()) {
+            Site bare = Site.create(server);
+            try (PostgresCopy standby = PostgresCopy.standby(server)) {
+                assertFencedAfter(standby::promote, api, bare.onPort(standby.port()));
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("nightly")
+    void requiresFencingOnceAMySqlServerBecomesWritable(Api api) {
+        try (MySqlServer server = MySqlServer.start()) {
+            Site bare = Site.create(server);
+            server.root().execute("SET GLOBAL read_only = 1");
+            assertFencedAfter(() -> server.root().execute("SET GLOBAL read_only = 0"), api, bare);
+        }
+    }
+
+    private void assertFencedAfter(Runnable promotion, Api api, Site replica) {
+        application.start(api, shared("main", replica.isMySql()), replica, Access.DEFAULT, REQUIRED);
+        String sale = replica.ownSale("plain", sku);
+        application.run(sku, false, null, READ);
+
+        promotion.run();
+        assertThatThrownBy(() -> application.run(sku, false, null, sale))
+                .hasStackTraceContaining("the pool 'second' is not fenced");
+        replica.withGuard();
+        application.run(sku, false, null, sale);
+        assertThatThrownBy(() -> application.run(sku, false, replica, sale)).hasStackTraceContaining("is stale");
+
+        assertThat(replica.sold("plain", sku)).isOne();
+    }
+}
