@@ -6,6 +6,7 @@ import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.conformance.BlockingSession;
 import io.reactivelock.conformance.Call;
 import io.reactivelock.conformance.Environment;
+import io.reactivelock.conformance.Server;
 import io.reactivelock.conformance.Subject;
 import io.reactivelock.conformance.Write;
 import io.reactivelock.conformance.Write.Mode;
@@ -23,6 +24,9 @@ final class JdbcSubject implements Subject {
 
     JdbcSubject(Environment environment, boolean hasGuard) {
         this.pool = environment.database().jdbcPool(Environment.POOL_SIZE);
+        if (environment.database().server() == Server.MYSQL) {
+            pool.setJdbcUrl(pool.getJdbcUrl().replace("jdbc:mariadb:", "jdbc:mysql:") + "&sslMode=DISABLED");
+        }
         JdbcFencingGuard guard = JdbcFencingGuard.create(pool, environment.options());
         this.fenced = guard.dataSource();
         this.plain = BlockingLockClient.create(environment.locks());

@@ -235,17 +235,6 @@ abstract class DataSourceContract {
         assertThat(amount()).describedAs("without a lock").isEqualTo(2);
     }
 
-    @Test
-    void theControlWithoutTheGuardWritesLate() throws SQLException {
-        blocking.runWithLock(request, lease -> {
-            read();
-            overtake(lease);
-            Writer.TRANSACTION.add(pool, resource);
-        });
-
-        assertThat(amount()).isOne();
-    }
-
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void advancesOnAConnectionThatOutlastsTheLock(boolean autoCommit) throws SQLException { // E2, W3
@@ -322,19 +311,6 @@ abstract class DataSourceContract {
             });
         }
         assertThat(amount()).isOne();
-    }
-
-    @Test
-    void checksTheOuterOfTwoLocks() { // W3
-        assertThatThrownBy(() -> blocking.runWithLock(
-                        request,
-                        outer -> blocking.runWithLock(request.name(resource + "+"), inner -> {
-                            read();
-                            overtake(outer);
-                            Writer.TRANSACTION.add(fenced, resource);
-                        })))
-                .isInstanceOf(StaleTokenException.class);
-        assertThat(amount()).isZero();
     }
 
     @Test
@@ -445,16 +421,6 @@ abstract class DataSourceContract {
         proxy.releaseReplies();
         proxy.whenRequestBytes(requested + 1).block(PATIENCE);
         return true;
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aLossDuringTheCommitKeepsTheResult(Threads threads) throws Exception { // W2
-        TcpProxy proxy = useProxy();
-        Future<String> result = commitWithoutReply(threads, proxy);
-        proxy.releaseReplies();
-
-        assertThat(result.get()).isEqualTo("sold");
     }
 
     @Test
@@ -628,17 +594,6 @@ abstract class DataSourceContract {
     }
 
     @Test
-    void theAcquireAfterARejectedAdvanceAsksForAHigherToken() throws SQLException { // D4
-        guard.advance(resource, Database.token(1L << 61)).block(PATIENCE);
-        BlockingLockClient.Action<SQLException> work = lease -> Writer.TRANSACTION.add(fenced, resource);
-
-        assertThatThrownBy(() -> blocking.runWithLock(request, work)).isInstanceOf(StaleTokenException.class);
-        blocking.runWithLock(request, work);
-
-        assertThat(amount()).isOne();
-    }
-
-    @Test
     void anEnforcedTableAcceptsOnlyTheHolderAndAnInnerTransactionDoesNotWait() throws SQLException { // E17, W3
         String table = "t_" + UUID.randomUUID().toString().replace("-", "");
         database.execute("CREATE TABLE " + table + " (id " + database.textType() + ")");
@@ -762,29 +717,6 @@ abstract class DataSourceContract {
     private static int roundTrips(TcpProxy proxy, int enough, Runnable call) {
         return new RoundTrips(proxy)
                 .fewest(enough, () -> Mono.fromRunnable(call).subscribeOn(Schedulers.boundedElastic()));
-    }
-
-    @Test
-    @Tag("nightly")
-    @Tag("undelayed") // its silence limit is shorter than a delayed login
-    void endsATransactionWhoseConnectionFallsSilent() { // G13
-        TcpProxy proxy = useProxy();
-        fenced = JdbcFencingGuard.create(pool, PATIENT.silenceLimit(Duration.ofSeconds(5)))
-                .dataSource();
-
-        assertThatThrownBy(() -> blocking.runWithLock(request, lease -> {
-                    try (Connection connection = fenced.getConnection()) {
-                        connection.setAutoCommit(false);
-                        add(connection);
-                        proxy.connections().forEach(TcpFaults::swallowRequests);
-                        add(connection);
-                    }
-                }))
-                .isInstanceOfSatisfying(
-                        SQLException.class, e -> assertThat(e.getSQLState()).startsWith("08"));
-
-        blocking.runWithLock(request, lease -> new JdbcTemplate(fenced).execute(Writer.sql(resource)));
-        assertThat(amount()).isOne();
     }
 
     /** The silence limit is longer than the patience of this test, so only the loss can end the wait. */

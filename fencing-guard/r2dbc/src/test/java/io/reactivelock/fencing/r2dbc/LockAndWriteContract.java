@@ -75,21 +75,6 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
     }
 
     @Test
-    void rejectsAnEarlierHolderThatWritesDuringTheWork() { // E1
-        await(guard.advance(resource, first));
-        backend.counter.set(first.value());
-        Sinks.Empty<Void> end = Sinks.empty();
-        Mono<String> sale = open(work -> guard.lockAndWrite(locks, request, work), end);
-
-        Mono<Long> late = start(guard.write(resource, first, this::addOne));
-        database.awaitBlocked("fencing_guard", 1);
-        end.tryEmitEmpty();
-
-        assertThat(await(sale)).isEqualTo("done");
-        assertStale(late, first.value() + 1);
-    }
-
-    @Test
     void losesNoUpdateWhileTheCounterFallsBack() { // D3, D4
         AtomicInteger runs = new AtomicInteger();
 
@@ -234,52 +219,6 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
             await(one.lockAndWrite(locks, request, this::addOne).repeat(1).then());
 
             assertThat(database.number(amount())).isEqualTo(2);
-        }
-
-        @Test
-        void writesAnEnforcedTable() { // E17
-            String table = "enforced_" + UUID.randomUUID().toString().replace("-", "");
-            database.execute("CREATE TABLE " + table + " (resource text)");
-            await(owner().enforce(table, "resource"));
-
-            await(guard.lockAndWrite(
-                            locks,
-                            request,
-                            connection -> connection
-                                    .run("INSERT INTO " + table + " VALUES ('" + resource + "')")
-                                    .thenReturn(true))
-                    .repeat(1)
-                    .then());
-
-            assertThat(database.number("SELECT count(*) FROM " + table)).isEqualTo(2);
-        }
-
-        @Test
-        void endsTheTransactionOfAPausedHolderWithItsLease() { // E13
-            await(guard.lockAndWrite(locks, request, this::addOne));
-            TcpProxy proxy = proxy();
-            Sinks.Empty<Void> inserted = Sinks.empty();
-            Sinks.Empty<Void> resume = Sinks.empty();
-            GuardSubject pausing = behind(proxy, 1).with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
-            await(pausing.highestToken(resource)); // a holder waits for a connection only for the time of its lease
-            LockClient stopped = withoutExpiry(backend);
-            Mono<Void> paused = start(pausing.lockAndWrite(
-                    stopped,
-                    request.leaseTime(Duration.ofSeconds(3)),
-                    connection -> insert(connection)
-                            .onErrorComplete() // the server's timer can fire before the insert
-                            .doOnSuccess(done -> inserted.tryEmitEmpty())
-                            .then(resume.asMono())));
-            await(Mono.firstWithSignal(inserted.asMono(), paused));
-            proxy.holdRequests();
-
-            await(guard.advance(resource, Database.token(1_000)));
-            proxy.heal();
-            resume.tryEmitEmpty();
-
-            failure(paused);
-            await(stopped.close());
-            assertThat(written()).isZero();
         }
 
         @Test

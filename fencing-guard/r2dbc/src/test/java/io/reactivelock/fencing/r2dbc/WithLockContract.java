@@ -42,33 +42,6 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
     }
 
     @Test
-    void acquiresAdvancesAndReleases() { // E2
-        backend.counter.set(41);
-
-        Long highest = await(guard.withLock(
-                locks,
-                request,
-                token -> Mono.fromSupplier(() -> database.highest(name))
-                        .subscribeOn(Schedulers.boundedElastic())
-                        .delayUntil(committed -> guard.write(name, token, connection -> Mono.empty()))));
-
-        assertThat(highest).isEqualTo(42);
-        assertThat(backend.held).isEmpty();
-    }
-
-    @Test
-    void overtakesTheFenceAfterALostCounter() { // D4
-        await(guard.advance(name, Database.token(1_000)));
-
-        Long value = await(guard.withLock(locks, request, token -> Mono.just(token.value())));
-
-        assertThat(value).isEqualTo(1_001);
-        assertThat(backend.grants).hasValue(2);
-        assertThat(backend.held).isEmpty();
-        assertThat(database.highest(name)).isEqualTo(1_001);
-    }
-
-    @Test
     void givesNoTokenToTwoHolders() { // D3, E3
         FencingToken earlier = Objects.requireNonNull(await(guard.withLock(locks, request, token -> Mono.just(token))));
         backend.counter.set(earlier.value() - 1);

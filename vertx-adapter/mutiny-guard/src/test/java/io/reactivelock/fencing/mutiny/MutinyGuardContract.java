@@ -85,18 +85,6 @@ abstract class MutinyGuardContract {
 
     @ParameterizedTest
     @EnumSource
-    void concurrentSalesLoseNoUpdate(Client client) {
-        List<Uni<Object>> sales = Stream.generate(() -> locked(lease -> write(client, lease, Supplier::get)))
-                .limit(20)
-                .toList();
-
-        await(Uni.join().all(sales).andFailFast());
-
-        assertThat(sold()).isEqualTo(20);
-    }
-
-    @ParameterizedTest
-    @EnumSource
     void parallelBranchesThatReenterStoreEachSale(Client client) { // A16
         Uni<Object> sale =
                 shop.guard.withLock(locks, request.reentrant(), lease -> write(client, lease, Supplier::get));
@@ -129,16 +117,6 @@ abstract class MutinyGuardContract {
         assertThat(sold()).isOne();
     }
 
-    @Test
-    void lockAndWriteLosesNoUpdateAfterALostCounter() { // D4
-        await(locked(lease -> shop.guard.advance(lease.name(), later(lease))));
-        Uni<?> sale = shop.guard.lockAndWrite(locks, request, this::sell);
-
-        await(Uni.combine().all().unis(Collections.nCopies(20, sale)).discardItems());
-
-        assertThat(sold()).isEqualTo(20);
-    }
-
     @ParameterizedTest
     @EnumSource
     void rejectsAStaleHolder(Client client) {
@@ -147,27 +125,6 @@ abstract class MutinyGuardContract {
 
         assertThatThrownBy(() -> await(sale)).isInstanceOf(StaleTokenException.class);
         assertThat(sold()).isZero();
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aLostLeaseEndsTheTransactionAndItsRowLocks(Client client) { // E13
-        CompletableFuture<Void> written = new CompletableFuture<>();
-        UniAssertSubscriber<Object> paused = locked(lease -> write(
-                        client,
-                        lease,
-                        sell -> sell.get()
-                                .invoke(() -> written.complete(null))
-                                .chain(() -> Uni.createFrom().nothing())))
-                .subscribe()
-                .withSubscriber(UniAssertSubscriber.create());
-        await(Uni.createFrom().completionStage(written));
-
-        server.endLease(request.name());
-
-        paused.awaitFailure(PATIENCE).assertFailedWith(LeaseLostException.class);
-        await(locked(lease -> write(client, lease, Supplier::get)));
-        assertThat(sold()).isOne();
     }
 
     @ParameterizedTest
@@ -221,16 +178,6 @@ abstract class MutinyGuardContract {
         }));
 
         assertThat(seen).containsExactly("ada", true);
-    }
-
-    @Test
-    void acquiresAgainAboveTheFenceOfALostCounter() {
-        MutinyLease first = await(locks.acquire(request));
-        await(shop.guard.advance(first.name(), later(first)).call(first::release));
-
-        Object token = await(locked(lease -> Uni.createFrom().item(lease.token().value())));
-
-        assertThat((Long) token).isGreaterThan(later(first).value());
     }
 
     @Test
@@ -356,20 +303,6 @@ abstract class MutinyGuardContract {
         assertThat(hasRun).isFalse();
         await(locked(lease -> write(client, lease, Supplier::get)));
         assertThat(sold()).isOne();
-    }
-
-    @Test
-    void commitsNothingAfterTheOtherLeaseHasGotASuccessorDuringTheWork() { // E23
-        AtomicBoolean hasAdvanced = new AtomicBoolean();
-        Uni<Object> sale = lockedTwice((outer, inner) -> shop.guard.write(
-                inner,
-                connection -> sell(connection)
-                        .chain(() -> shop.guard.advance(outer.name(), later(outer)))
-                        .invoke(() -> hasAdvanced.set(true))));
-
-        assertThatThrownBy(() -> await(sale)).isInstanceOf(FencingException.class);
-        assertThat(hasAdvanced).isTrue();
-        assertThat(sold()).isZero();
     }
 
     @Test

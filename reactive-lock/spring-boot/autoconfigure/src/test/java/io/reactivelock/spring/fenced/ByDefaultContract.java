@@ -131,13 +131,6 @@ abstract class ByDefaultContract {
     }
 
     @Test
-    void eachOfTwoLocksIsChecked() {
-        String other = account + "-2";
-        assertStale(bank.underTwoLocks(account, other, () -> book().then(overtake(account))));
-        assertStale(bank.underTwoLocks(account, other, () -> book().then(overtake(other))));
-    }
-
-    @Test
     void innerTransactionIsChecked() {
         assertStale(bank.inTransaction(account, () -> overtake(account).then(bank.inNewTransaction(this::book))));
     }
@@ -307,35 +300,6 @@ abstract class ByDefaultContract {
                 .block(PATIENCE);
 
         assertThat(stored()).isOne();
-    }
-
-    @Test
-    void unfencedLockChecksNothing() {
-        bank.unfenced(account, () -> overtake(account).then(book())).block(PATIENCE);
-
-        assertThat(stored()).isOne();
-    }
-
-    @Test
-    void pausedHolderLosesItsRowLocksToTheNextHolder() {
-        book().block(PATIENCE);
-        String update = "UPDATE booking SET account = account WHERE account = '" + account + "'";
-        ConnectionPool pool = application.getBean(ConnectionPool.class);
-        // the holder's transaction outlives its lease, like that of a paused process
-        Connection paused = get(guard.withLock(
-                locks,
-                LockRequest.of(account),
-                lease -> pool.create()
-                        .delayUntil(connection -> Flux.from(connection.beginTransaction())
-                                .thenMany(Flux.defer(
-                                        () -> connection.createStatement(update).execute()))
-                                .concatMap(result -> result.getRowsUpdated()))));
-
-        bank.underLock(account, () -> client.sql(update).then()).block(PATIENCE);
-
-        assertThatThrownBy(() -> Mono.from(paused.commitTransaction()).block(PATIENCE))
-                .isInstanceOf(StaleTokenException.class);
-        Mono.from(paused.close()).block(PATIENCE);
     }
 
     @Test

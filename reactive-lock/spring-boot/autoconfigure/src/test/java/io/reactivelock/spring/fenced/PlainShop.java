@@ -73,18 +73,6 @@ class PlainShop {
             return work.get();
         }
 
-        @Locked(name = "#{#account}", fenced = Locked.Fencing.FALSE)
-        public Mono<?> unfenced(String account, Supplier<Mono<?>> work) {
-            return work.get();
-        }
-
-        @Locked("#{#from}")
-        @Locked("#{#to}")
-        @Transactional
-        public Mono<?> underTwoLocks(String from, String to, Supplier<Mono<?>> work) {
-            return work.get();
-        }
-
         @Transactional(propagation = Propagation.REQUIRES_NEW)
         public Mono<?> inNewTransaction(Supplier<Mono<?>> work) {
             return work.get();
