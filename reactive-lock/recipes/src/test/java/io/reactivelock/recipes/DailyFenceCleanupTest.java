@@ -6,6 +6,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.recipes.internal.DailyFenceCleanup;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
@@ -16,6 +17,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
@@ -110,6 +112,17 @@ class DailyFenceCleanupTest {
         store.endLease("reactive-lock:fence-cleanup:shop");
 
         assertFinishedAfterHours(1, 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 1", "4, 0"})
+    void retriesThreeTimesWhileTheDatabaseIsDown(int failures, int runs) {
+        AtomicInteger attempts = new AtomicInteger();
+        Exception down = new FencingGuardException(FencingGuardException.Kind.TRANSIENT, "down", null);
+
+        start("shop", Mono.defer(() -> attempts.incrementAndGet() <= failures ? Mono.error(down) : deletion));
+
+        assertFinishedAfterHours(1, runs);
     }
 
     @Test
