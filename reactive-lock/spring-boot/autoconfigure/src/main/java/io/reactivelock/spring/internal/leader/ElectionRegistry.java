@@ -165,7 +165,7 @@ public final class ElectionRegistry extends GracefulLifecycle
         Duration own = StrippingBindHandler.binder(beans.getBean("environment", Environment.class))
                 .bind("reactive-lock.fencing.cleanup-age", Duration.class)
                 .orElseGet(() -> day);
-        return own.compareTo(day) < 0 ? own : day;
+        return own.toMinutes() >= 1 && own.compareTo(day) < 0 ? own : day; // cleanup never runs with a shorter age
     }
 
     /** Spring's scheduler stops at the close event, so a slow listener would keep these methods from running anywhere. */
