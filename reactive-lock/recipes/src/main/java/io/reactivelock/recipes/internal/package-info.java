@@ -31,14 +31,16 @@
  *
  * <h2>An outage of the database</h2>
  *
- * <p>A trigger notices this outage only through the advance of the fence, so it depends on who advances:
+ * <p>If the locks are in that database, this is an outage of the store. Otherwise a trigger notices it only through the
+ * advance of the fence, so the result depends on when the job advances:
  *
  * <ul>
- *   <li>Reactive methods and all of Quarkus's methods advance before the claim. A failed advance is a failed attempt:
- *       the trigger releases the lock, leaves the period unclaimed, and retries as above.
+ *   <li>Most fenced methods, including all of Quarkus's, advance before the claim. A failed advance is a failed
+ *       attempt: the trigger releases the lock, leaves the period unclaimed, and retries as above.
  *   <li>Spring's blocking methods on JDBC are fenced by default, even if they send no SQL, so a failed advance must not
  *       hold them back. The trigger claims the period and runs. If the work then gets no connection, Spring's
- *       {@code DatabaseWait} waits for the rest of the same time, but keeps the lock and the thread.
+ *       {@code DatabaseWait} waits for the rest of the same time, but keeps the lock and the thread. If the database
+ *       stays down, the run fails, and its period is used up.
  *   <li>{@code LockedJob} and unfenced methods have no advance. Their work starts on time, and must retry by itself.
  * </ul>
  */
