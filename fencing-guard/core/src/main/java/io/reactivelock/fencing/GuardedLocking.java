@@ -3,8 +3,8 @@ package io.reactivelock.fencing;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.fencing.internal.turns.CancelledWork;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.fencing.internal.turns.RolledBackWrites;
-import io.reactivelock.shared.internal.RefusableLease;
 import java.util.Objects;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
@@ -51,13 +51,7 @@ record GuardedLocking(FencingGuard guard, LockClient locks) {
         return lease.hasAdvanced(guard.fence())
                 ? Mono.empty()
                 : guard.advance(lease.name(), lease.token())
-                        .doOnError(e -> {
-                            if (lease instanceof RefusableLease unused) {
-                                unused.dropMinimumHold();
-                            }
-                        })
-                        // a re-entry cannot get another token
-                        .onErrorMap(e -> !(lease.isReentry() && e instanceof StaleTokenException), grant::advanceFailed)
+                        .onErrorMap(error -> FailedAdvance.handle(grant, lease.token(), lease, error))
                         .then(lease.failIfLost());
     }
 

@@ -13,9 +13,10 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.OwnLockException;
-import io.reactivelock.shared.internal.RefusableLease;
+import io.reactivelock.shared.internal.RefusedGrantException;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Optional;
@@ -63,12 +64,9 @@ final class LeaseAcquisition {
                     lease.get().noteAdvanced(guard.fence());
                 }
                 return lease;
-            } catch (StaleTokenException stale) {
-                if (lease.filter(Lease::isReentry).isPresent()) {
-                    throw stale; // a nested call cannot get another token
-                }
-                grant = grant.failed(grant.advanceFailed(stale), next -> next, last -> {
-                    throw stale;
+            } catch (RefusedGrantException refused) {
+                grant = grant.failed(refused, next -> next, last -> {
+                    throw (StaleTokenException) last;
                 });
             }
         }
@@ -86,16 +84,11 @@ final class LeaseAcquisition {
                                     && failure.isTransient()
                                     && lease.isValid()
                                     && !wait.isOver()))
-                    .onErrorMap(FencingGuardException.class, grant::advanceFailed)
                     .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
-                    // A minimum hold time would block the next attempt.
-                    .doOnError(e -> {
-                        if (lease instanceof RefusableLease unused) {
-                            unused.dropMinimumHold();
-                        }
-                    })
-                    .onErrorResume(
-                            StaleTokenException.class, stale -> lease.release().then(Mono.error(stale))));
+                    .onErrorResume(error -> {
+                        Mono<Void> failed = Mono.error(FailedAdvance.handle(grant, lease.token(), lease, error));
+                        return error instanceof StaleTokenException ? lease.release().then(failed) : failed;
+                    }));
             advanced = true;
         } finally {
             if (!advanced) {

@@ -14,9 +14,9 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
-import io.reactivelock.shared.internal.RefusableLease;
 import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.Optional;
@@ -115,12 +115,9 @@ final class Job {
             inbox.await(FirstReplyWait.FOR_GUARD.await(fence.advance(lease.name(), lease.token())));
             return granted;
         } catch (RuntimeException e) {
-            // The program has not run, so --keep would only shut out the next attempt.
-            if (lease instanceof RefusableLease refused) {
-                refused.dropMinimumHold();
-            }
+            Throwable failure = FailedAdvance.handle(grant, lease.token(), lease, e);
             release(lease);
-            return grant.failed(grant.advanceFailed(e), next -> acquireFenced(fence, next), last -> {
+            return grant.failed(failure, next -> acquireFenced(fence, next), last -> {
                 throw e;
             });
         }

@@ -10,6 +10,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.Update;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
@@ -464,7 +465,7 @@ public final class VertxFencingGuard {
         return leases.during(
                 lease,
                 held -> advance(held.name(), held.token())
-                        .recover(error -> Future.failedFuture(SqlGuard.advanceFailed(retry, held.token(), error)))
+                        .recover(error -> Future.failedFuture(FailedAdvance.handle(retry, held.token(), null, error)))
                         // if the lease has ended, withLock reports the loss
                         .<T>compose(done -> held.isValid() ? work.apply(held) : Future.succeededFuture()));
     }

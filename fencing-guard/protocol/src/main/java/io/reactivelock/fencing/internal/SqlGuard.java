@@ -6,11 +6,11 @@ import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.GuardObservation;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.text.UserStatement;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.KnownTurns;
-import io.reactivelock.shared.internal.RefusableLease;
 import io.reactivelock.shared.internal.TextCache;
 import io.reactivelock.shared.internal.TokenFloors;
 import io.reactivelock.shared.internal.TurnState;
@@ -261,7 +261,7 @@ public final class SqlGuard<C> {
             Function<? super C, ? extends Publisher<? extends T>> work) {
         if (!advancesInWrite()) {
             return advance(resource, token)
-                    .onErrorMap(error -> advanceFailed(grant, token, error))
+                    .onErrorMap(error -> FailedAdvance.handle(grant, token, null, error))
                     .then(write(resource, token, null, work));
         }
         GuardTransaction.Plan plan = fences.advancingWrite(resource, token);
@@ -278,22 +278,9 @@ public final class SqlGuard<C> {
                         if (error instanceof StaleTokenException stale) {
                             TokenFloors.refused(token, stale.highest());
                         }
-                        return advanceFailed(grant, token, error);
+                        return FailedAdvance.handle(grant, token, null, error);
                     });
         });
-    }
-
-    /**
-     * Maps the error with {@link GrantRetry#advanceFailed}, and drops the minimum hold, which would block a retry. A
-     * nested call keeps the outer minimum, and its rejection is final, because it cannot get a new token. (C10)
-     */
-    public static Throwable advanceFailed(GrantRetry grant, FencingToken token, Throwable error) {
-        if (KnownTurns.of(token) == null) {
-            RefusableLease.markUnused(token);
-        } else if (error instanceof StaleTokenException) {
-            return error;
-        }
-        return grant.advanceFailed(error);
     }
 
     private <T> Mono<T> write(

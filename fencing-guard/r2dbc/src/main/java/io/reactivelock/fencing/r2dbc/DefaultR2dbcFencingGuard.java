@@ -12,6 +12,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.internal.BindRecorder;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
@@ -107,7 +108,7 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
                 ? Mono.empty()
                 : advance(lease.name(), lease.token())
                         .doOnSuccess(done -> lease.noteAdvanced(fence()))
-                        .onErrorMap(error -> SqlGuard.advanceFailed(grant, lease.token(), error));
+                        .onErrorMap(error -> FailedAdvance.handle(grant, lease.token(), lease, error));
         return advance.then(write(lease.name(), lease.token(), whileValid(lease, work)));
     }
 

@@ -13,6 +13,7 @@ import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.LeaseLookup;
 import io.reactivelock.fencing.internal.SqlGuard;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.mutiny.internal.Bridge;
@@ -425,7 +426,7 @@ public final class MutinyFencingGuard {
                     ? Mono.empty()
                     : guard.advance(held.name(), held.token())
                             .doOnSuccess(done -> lease.ifPresent(own -> own.noteAdvanced(pool)))
-                            .onErrorMap(error -> SqlGuard.advanceFailed(retry, held.token(), error));
+                            .onErrorMap(error -> FailedAdvance.handle(retry, held.token(), null, error));
         }));
     }
 

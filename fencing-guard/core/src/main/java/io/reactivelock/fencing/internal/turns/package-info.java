@@ -1,4 +1,4 @@
-/** The part that all guards have in the turns of re-entries. Not part of the public API. */
+/** The rules that all guards share for the work under a lock, such as nested calls. Not part of the public API. */
 @NullMarked
 package io.reactivelock.fencing.internal.turns;
 

@@ -1,0 +1,32 @@
+package io.reactivelock.fencing.internal.turns;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.fencing.GrantRetry;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.RefusableLease;
+import org.jspecify.annotations.Nullable;
+
+/** Decides, for all entry points, what follows an advance that has failed before the work under its lock. (C10, D4) */
+public final class FailedAdvance {
+    private FailedAdvance() {}
+
+    /**
+     * Drops the lease's minimum hold, which would block a retry, and returns the error for {@link GrantRetry#failed}.
+     * A nested call keeps the outer minimum, and its rejection is final, because it cannot get a new token.
+     *
+     * @param lease the token's lease, or null if an adapter hides it
+     */
+    public static Throwable handle(GrantRetry grant, FencingToken token, @Nullable Lease lease, Throwable error) {
+        if (lease == null ? KnownTurns.of(token) != null : lease.isReentry()) {
+            return error instanceof StaleTokenException ? error : grant.advanceFailed(error);
+        }
+        if (lease instanceof RefusableLease unused) {
+            unused.dropMinimumHold();
+        } else {
+            RefusableLease.markUnused(token);
+        }
+        return grant.advanceFailed(error);
+    }
+}
