@@ -87,7 +87,9 @@ final class LeaseAcquisition {
                     .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
                     .onErrorResume(error -> {
                         Mono<Void> failed = Mono.error(FailedAdvance.handle(grant, lease.token(), lease, error));
-                        return error instanceof StaleTokenException ? lease.release().then(failed) : failed;
+                        return error instanceof StaleTokenException
+                                ? lease.release().then(failed)
+                                : failed;
                     }));
             advanced = true;
         } finally {

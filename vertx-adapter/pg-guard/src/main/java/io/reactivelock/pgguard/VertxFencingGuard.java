@@ -8,6 +8,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.MultiLockWrite;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.Update;
 import io.reactivelock.fencing.internal.turns.FailedAdvance;
@@ -25,12 +26,14 @@ import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Tuple;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /**
  * A fencing guard on the Vert.x PostgreSQL or MySQL client, which rejects writes with stale tokens. It shares tables,
@@ -448,6 +451,51 @@ public final class VertxFencingGuard {
                 return afterAdvance(retry, lease, held -> writeUntilLost(held, write));
             }
             return writeUntilLost(lease, guard.advanceAndWrite(retry, lease.name(), token, whileValid));
+        });
+    }
+
+    /**
+     * Acquires several locks, runs the work in one guarded transaction, commits and releases the locks. It extends
+     * {@link #lockAndWrite}, and has the same errors. The transaction commits only if none of the locks has passed to
+     * another holder.
+     *
+     * <p>The locks are acquired in name order, each within its own wait time, so overlapping calls cannot deadlock.
+     * All are released after a timeout, a failure, or the loss of one.
+     * If a fence is above its token, the call acquires all locks again, up to {@link FencingGuardOptions#grants()} times
+     * for each fence.
+     *
+     * @param locks the client that acquires the locks
+     * @param requests 1 to 100 requests with distinct names, in any order
+     * @param work runs statements on the connection, as for {@code write}
+     * @param <T> type of the value
+     * @return the work's value, after the commit
+     * @throws IllegalArgumentException if there is no request, there are too many, or a name is repeated
+     */
+    public <T> Future<T> lockAllAndWrite(
+            VertxLockClient locks,
+            Collection<LockRequest> requests,
+            Function<? super SqlConnection, ? extends Future<T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        MultiLockWrite.Locks<T> client = (request, inner) -> withLockUntilCancelled(locks, request, inner);
+        return Futures.start(MultiLockWrite.<SqlConnection, T>of(guard, requests, client, Futures.work(work)));
+    }
+
+    /**
+     * Holds one of several locks. The loss of an outer one cancels this call, which stops its work. The wait for the
+     * lock cannot be cancelled, so a later grant is released at once.
+     */
+    private <T> Mono<T> withLockUntilCancelled(
+            VertxLockClient locks, LockRequest request, Function<MultiLockWrite.Grant, Mono<T>> work) {
+        return Mono.defer(() -> {
+            Sinks.Empty<T> cancelled = Sinks.empty();
+            Future<T> call = locks.<T>withLock(request, lease -> {
+                var grant = new MultiLockWrite.Grant(lease.name(), lease.token(), lease::isValid);
+                return writeUntilLost(
+                        lease, Mono.firstWithSignal(cancelled.asMono(), Futures.onNewStack(work.apply(grant))));
+            });
+            return Futures.toMono(call)
+                    .doOnError(LeaseLostException.class, leases::stopWrites)
+                    .doOnCancel(cancelled::tryEmitEmpty);
         });
     }
 

@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
@@ -19,8 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
 
 /**
  * What all connections of one {@link JdbcFencingGuard} share: the driver-independent {@link SqlGuard}, the
@@ -35,6 +38,7 @@ final class FencedDatabase {
     private final AdvanceRegistry<?> advances = fenced.advances();
     private final DeadConnectionDetector detector;
     private final SqlGuard<JdbcSession> guard;
+    private final AtomicBoolean hasWarnedOfOtherLease = new AtomicBoolean();
 
     FencedDatabase(JdbcPool pool) {
         this.pool = pool;
@@ -97,6 +101,31 @@ final class FencedDatabase {
                         .anyMatch(lease -> lease.name().equals(resource)
                                 && lease.token().equals(token)
                                 && hasAdvancedInWholePool(address, lease));
+    }
+
+    /**
+     * Makes a {@link JdbcFencingGuard#write} check the thread's other leases whose acquisition has advanced their
+     * fences. It cannot check a lease that has not advanced at all, and warns of that once.
+     */
+    void prepareOtherLeases(FencingToken own, List<BoundLease> leases) {
+        for (BoundLease bound : leases) {
+            Lease lease = bound.lease();
+            if (lease.token().holder().equals(own.holder()) || fenced.has(lease.token())) {
+                continue;
+            }
+            if (hasAdvancedInWholePool(pool.lastAddress(), lease)) {
+                guard.fenced(lease.name(), lease.token());
+            } else if (bound.isHeld() && hasWarnedOfOtherLease.compareAndSet(false, true)) {
+                Loggers.getLogger(JdbcFencingGuard.class)
+                        .warn(
+                                "write cannot check the enclosing lock '{}', whose fence this guard has not advanced,"
+                                        + " so it commits"
+                                        + " even if that lock has passed to another holder. Acquire the locks with"
+                                        + " BlockingLockClient.guard(guard), or write through guard.dataSource()."
+                                        + " This is logged once",
+                                FencingGuardException.excerpt(lease.name()));
+            }
+        }
     }
 
     private boolean hasAdvanced(String address, String resource, FencingToken token) {

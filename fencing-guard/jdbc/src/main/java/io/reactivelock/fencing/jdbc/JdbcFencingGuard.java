@@ -193,6 +193,9 @@ public final class JdbcFencingGuard implements FencingGuard {
      * work runs on the caller's thread, with a connection of its own. The fence is advanced first, unless this guard
      * knows that it has been. A {@link FencingException} is thrown as it is.
      *
+     * <p>The commit also checks the thread's other leases that have advanced in this database, as those of a client
+     * with {@link BlockingLockClient#guard} have. The guard warns once of a lease that it cannot check.
+     *
      * @param resource the resource to write
      * @param token the holder's fencing token
      * @param work the statements; an exception rolls them back
@@ -267,6 +270,7 @@ public final class JdbcFencingGuard implements FencingGuard {
                 .call(database -> (database.hasAdvanced(resource, token, leases)
                                 ? Mono.empty()
                                 : advance(database, resource, token, leases))
+                        .doOnSuccess(advanced -> database.prepareOtherLeases(token, leases))
                         .then(database.guard().write(resource, token, operation, session -> {
                             workConnection.tryEmitValue(session.workConnection());
                             return done.asMono();

@@ -241,9 +241,8 @@ public final class ApplicationTransaction<C> {
         Mono<Void> reported = advance;
         for (Map.Entry<String, FencingToken> entry : due.entrySet()) {
             reported = chain.guard().observeAdvance(reported, entry.getKey(), entry.getValue());
-            reported = chain.guard().terminateStuckHolderOnTimeout(reported, entry.getKey(), entry.getValue());
         }
-        return guardStep(reported);
+        return guardStep(due.isEmpty() ? reported : chain.guard().terminateStuckHoldersOnTimeout(reported, due));
     }
 
     /**

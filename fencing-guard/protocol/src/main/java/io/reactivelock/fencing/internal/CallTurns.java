@@ -6,6 +6,7 @@ import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -21,9 +22,13 @@ import reactor.util.context.ContextView;
  */
 record CallTurns(List<TurnState> turns, @Nullable String operation) {
 
-    /** Adds the turns of a token to the Context of a call, where {@link #in} finds them. */
-    static <T> Mono<T> mark(Mono<T> call, FencingToken token, @Nullable String operation, ContextView context) {
-        List<TurnState> turns = KnownTurns.of(token, context);
+    /** Adds the turns of the tokens to the Context of a call, where {@link #in} finds them. */
+    static <T> Mono<T> mark(
+            Mono<T> call, Collection<FencingToken> tokens, @Nullable String operation, ContextView context) {
+        List<TurnState> turns = new ArrayList<>(0);
+        for (FencingToken token : tokens) {
+            turns.addAll(KnownTurns.of(token, context));
+        }
         return turns.isEmpty()
                 ? call
                 : call.contextWrite(own -> own.put(CallTurns.class, new CallTurns(turns, operation)));

@@ -8,15 +8,18 @@ import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.OperatorCalls;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Compares tokens with their fences, without locking anything. The result can be outdated at once, so it never permits
- * a commit. Transactions use it to fail early, to explain a failure or to skip an advance. Immutable.
+ * Compares tokens with their fences, without locking anything. The result can be outdated at once, so it never proves
+ * that a token is current. Transactions use it to fail early, to explain a failure, and to find out whether a token has
+ * advanced in their database. Immutable.
  *
  * @param highestToken returns the query for the highest token of a resource
  */
@@ -41,6 +44,22 @@ record FenceReader(MonitoredSession<?> session, Function<String, FenceCall> high
                         .filter(reply -> !isOwn(entry.getValue(), reply.text()))
                         .doOnNext(other -> missing.put(entry.getKey(), entry.getValue())))
                 .then(Mono.just(missing));
+    }
+
+    /** Emits the resources whose fence is missing or lower than their token. */
+    Mono<Set<String>> below(SortedMap<String, FencingToken> tokens) {
+        return Flux.fromIterable(tokens.entrySet())
+                .concatMap(entry -> session.row(highestToken.apply(entry.getKey()))
+                        .filter(reply -> isBelow(entry.getValue(), reply.text()))
+                        .map(lower -> entry.getKey()))
+                .collect(Collectors.toSet());
+    }
+
+    /** A read-only server replies with a word instead of a token, which proves nothing. */
+    private static boolean isBelow(FencingToken own, String reply) {
+        return reply.isEmpty()
+                || (reply.contains("@")
+                        && OperatorCalls.token(reply).orElseThrow().value() < own.value());
     }
 
     private static boolean isOwn(FencingToken own, String reply) {

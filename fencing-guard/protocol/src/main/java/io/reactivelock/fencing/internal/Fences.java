@@ -2,10 +2,12 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.postgresql.FenceCall;
 import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -18,6 +20,11 @@ import reactor.core.publisher.Mono;
 public interface Fences {
     /** A call that waits for a fence, with its description for error messages. */
     record Call<T>(String description, Mono<T> result) {}
+
+    /** Describes a call for several resources, given its description for the first of them. */
+    static String describe(String ofFirst, int resources) {
+        return resources == 1 ? ofFirst : ofFirst + " and " + (resources - 1) + " more";
+    }
 
     Mono<Void> createSchema();
 
@@ -45,6 +52,9 @@ public interface Fences {
      */
     Call<Void> advance(Map<String, FencingToken> tokens, Supplier<BiConsumer<String, FencingToken>> progress);
 
+    /** Advances a few fences in name order, normally with one commit. It waits for each as a single advance does. */
+    Call<Void> advanceTogether(SortedMap<String, FencingToken> tokens);
+
     Mono<Void> advance(RowFence rows, String key, FencingToken token);
 
     /**
@@ -62,6 +72,9 @@ public interface Fences {
     /** Emits the token and its holder as {@code token@holder}, or an empty string if the resource has no fence. */
     Mono<String> highestToken(String resource);
 
+    /** Returns the query of {@link #highestToken}, for a session of the caller's choice. */
+    FenceCall highestTokenQuery(String resource);
+
     /** Checks a token inside a caller's transaction. */
     Mono<Void> check(MonitoredSession<?> session, String resource, FencingToken token);
 
@@ -73,18 +86,31 @@ public interface Fences {
      */
     GuardTransaction.Plan write(String resource, FencingToken token, @Nullable String operation);
 
+    /** Returns the plan of a guarded transaction that locks several fences, in name order. */
+    GuardTransaction.Plan write(SortedMap<String, FencingToken> tokens);
+
+    /** Adds a step that reads fences to a write, at a point where it and the work cannot affect each other. */
+    GuardTransaction.Plan withFenceRead(GuardTransaction.Plan write, Function<GuardTransaction<?>, Mono<Void>> read);
+
+    /**
+     * Requires tokens that have already advanced, and keeps their fences from rising until the transaction ends. The
+     * commit must follow at once.
+     */
+    Mono<Void> checkBeforeCommit(
+            MonitoredSession<?> session, String description, SortedMap<String, FencingToken> tokens);
+
     /**
      * Adds the checks of the enclosing leases, whose tokens have already advanced, to a write. The entry check locks
      * none of their fences, because it would then wait for the holder's own writes. (E23)
      */
     GuardTransaction.Plan entering(
-            GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others);
+            GuardTransaction.Plan write, SortedMap<String, FencingToken> own, SortedMap<String, FencingToken> others);
 
     /**
-     * Returns the plan of a guarded transaction that also advances the fence. The advance may commit separately before
+     * Returns the plan of a guarded transaction that also advances its fences. The advance may commit separately before
      * the work, and then survives its rollback.
      */
-    GuardTransaction.Plan advancingWrite(String resource, FencingToken token);
+    GuardTransaction.Plan advancingWrite(SortedMap<String, FencingToken> tokens);
 
     /** Returns the statements for the transactions of an application under some leases. */
     TransactionFence transactionFence(

@@ -3,10 +3,12 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import java.util.Collection;
+import java.util.List;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
@@ -20,11 +22,19 @@ import reactor.util.context.ContextView;
 public record NestedWriteCheck(Object database, String resource) {
     /** Marks the Context of the work with this key. */
     public <C, T> Function<C, Publisher<T>> mark(Function<? super C, ? extends Publisher<? extends T>> work) {
-        return connection -> mark(work.apply(connection), true);
+        return connection -> mark(database, List.of(resource), work.apply(connection), true);
     }
 
-    <T> Publisher<T> mark(Publisher<? extends T> work, Object transaction) {
-        return Flux.<T>from(work).contextWrite(context -> context.put(this, transaction));
+    /** Marks the Context of a transaction's work with the key of each resource. */
+    static <T> Publisher<T> mark(
+            Object database, Collection<String> resources, Publisher<? extends T> work, Object transaction) {
+        return Flux.<T>from(work).contextWrite(context -> {
+            Context marked = context;
+            for (String resource : resources) {
+                marked = marked.put(new NestedWriteCheck(database, resource), transaction);
+            }
+            return marked;
+        });
     }
 
     /**
@@ -43,10 +53,14 @@ public record NestedWriteCheck(Object database, String resource) {
     /** Rejects the call if its Context has the mark of any of the resources. */
     public static <T> Mono<T> rejectInside(
             Object database, Collection<String> resources, String description, Mono<T> call) {
-        return Mono.deferContextual(context ->
-                resources.stream().anyMatch(resource -> context.hasKey(new NestedWriteCheck(database, resource)))
-                        ? Mono.error(nested(description))
-                        : call);
+        return Mono.deferContextual(context -> {
+            for (String resource : resources) {
+                if (context.hasKey(new NestedWriteCheck(database, resource))) {
+                    return Mono.error(nested(description));
+                }
+            }
+            return call;
+        });
     }
 
     private static FencingGuardException nested(String description) {

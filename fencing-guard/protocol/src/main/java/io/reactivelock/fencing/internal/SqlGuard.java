@@ -20,15 +20,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
-import reactor.util.context.ContextView;
 
 /**
  * The driver-independent implementation of the fencing guard. The public R2DBC, JDBC and Vert.x guards delegate to it,
@@ -44,8 +42,8 @@ import reactor.util.context.ContextView;
  * ---------------  --------------------------------------------  -------------------  ---------------------
  * with the grant   withLock, if the lock backend uses the same   that of the grant    Lease.hasAdvanced
  *                  pool and finds the fence free
- * in the write     lockAndWrite, if advancesInWrite() and the    that of the work     Lease.hasAdvanced on R2DBC
- *                  call is not nested
+ * in the write     lockAndWrite and lockAllAndWrite, if          that of the work     Lease.hasAdvanced on R2DBC
+ *                  advancesInWrite() and no call is nested
  * at the first     a thread holds a lease, and uses a fenced     its own, on the      AdvanceRegistry
  * JDBC statement   DataSource                                    same connection
  * alone            withLock, advance, and the JDBC guard's write its own              AdvanceRegistry, if the
@@ -54,16 +52,19 @@ import reactor.util.context.ContextView;
  * }</pre>
  *
  * <p>{@link AdvanceRegistry} also knows the leases under which the application's own writes are checked. Each route
- * with a commit before the work adds its lease there, through {@link #fenced}.
+ * with a commit before the work adds its lease there, through {@link #fenced}. Where nothing reads that registry,
+ * {@link EnclosingLeases} keeps the record instead.
  *
  * @param <C> the driver's type of a connection
  */
 public final class SqlGuard<C> {
-    private final Object database;
+    final Object database;
     final CallRunner<C> runner;
     final Fences fences;
+    final GuardedWrites<C> writes;
     private final LeaseLookup leases;
     private final FencedLeases<C> chains;
+    private final EnclosingLeases enclosing;
     private final GuardObservation observation;
     private final TextCache<UserStatement> statementCache;
     private final TextCache<UserStatement> batchCache;
@@ -91,6 +92,8 @@ public final class SqlGuard<C> {
         this.batchCache = new TextCache<>(sql -> runner.dialect().read(UserStatement.BATCH, sql));
         this.fences = runner.dialect().fences(runner, leases);
         this.observation = GuardObservation.of(runner.options());
+        this.enclosing = new EnclosingLeases(runner, fences, chains);
+        this.writes = new GuardedWrites<>(this, chains, enclosing, observation);
     }
 
     public Mono<Void> createSchema() {
@@ -123,11 +126,11 @@ public final class SqlGuard<C> {
 
     public Mono<Void> advance(String resource, FencingToken token) {
         Fences.Call<Void> call = fences.advance(resource, token);
-        Mono<Void> sent =
-                observeAdvance(fenceCall(resource, token, call.description(), call.result()), resource, token);
+        Mono<Void> sent = observeAdvance(
+                fenceCall(GuardedWrites.only(resource, token), call.description(), call.result()), resource, token);
         TurnState turn = KnownTurns.of(token);
         Mono<Void> advance = turn == null ? sent : nestedAdvance(turn, resource, sent);
-        return isRecorded()
+        return recordsAdvances()
                 ? keptWithLeases(List.of(token), advance.doOnSuccess(done -> fenced(resource, token)))
                 : advance;
     }
@@ -161,7 +164,7 @@ public final class SqlGuard<C> {
         Map<String, FencingToken> presented = Map.copyOf(tokens);
         advance = advance.doOnError(
                 StaleTokenException.class, stale -> TokenFloors.refused(presented, stale.resource(), stale.highest()));
-        return isRecorded() ? keptWithLeases(List.copyOf(tokens.values()), advance) : advance;
+        return recordsAdvances() ? keptWithLeases(List.copyOf(tokens.values()), advance) : advance;
     }
 
     /**
@@ -174,6 +177,11 @@ public final class SqlGuard<C> {
 
     private boolean isRecorded() {
         return runner.fenced.isUsed() || chains.isUsed();
+    }
+
+    /** Returns false if no later call could use the record, because the callers have no Context with their leases. */
+    private boolean recordsAdvances() {
+        return isRecorded() || leases == LeaseLookup.IN_CONTEXT;
     }
 
     /**
@@ -239,7 +247,8 @@ public final class SqlGuard<C> {
             @Nullable String operation,
             Function<? super C, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return write(fences.write(resource, token, operation), resource, token, operation, work);
+        GuardTransaction.Plan plan = fences.write(resource, token, operation);
+        return writes.write(plan, GuardedWrites.only(resource, token), operation, work);
     }
 
     /**
@@ -259,57 +268,11 @@ public final class SqlGuard<C> {
             String resource,
             FencingToken token,
             Function<? super C, ? extends Publisher<? extends T>> work) {
-        if (!advancesInWrite()) {
-            return advance(resource, token)
-                    .onErrorMap(error -> FailedAdvance.handle(grant, token, null, error))
-                    .then(write(resource, token, null, work));
-        }
-        GuardTransaction.Plan plan = fences.advancingWrite(resource, token);
-        return Mono.defer(() -> {
-            long since = observation.isObserved() ? observation.moment() : 0;
-            AtomicBoolean hasBegun = new AtomicBoolean();
-            return this.<T>write(plan, resource, token, null, connection -> {
-                        hasBegun.set(true);
-                        observation.advanced(resource, token, since);
-                        return work.apply(connection);
-                    })
-                    // Only an error before the work is a failed advance. A later retry would run the work twice.
-                    .onErrorMap(error -> !hasBegun.get(), error -> {
-                        if (error instanceof StaleTokenException stale) {
-                            TokenFloors.refused(token, stale.highest());
-                        }
-                        return FailedAdvance.handle(grant, token, null, error);
-                    });
-        });
-    }
-
-    private <T> Mono<T> write(
-            GuardTransaction.Plan plan,
-            String resource,
-            FencingToken token,
-            @Nullable String operation,
-            Function<? super C, ? extends Publisher<? extends T>> work) {
-        NestedWriteCheck nested = new NestedWriteCheck(database, resource);
-        Mono<T> write = Mono.deferContextual(context -> {
-            Mono<T> run = runner.run(withOtherLeases(plan, resource, token, context), transaction -> {
-                transaction.markChecked(token);
-                return transaction.runWork(connection -> nested.<T>mark(work.apply(connection), transaction));
-            });
-            return CallTurns.mark(run, token, operation, context);
-        });
-        return fenceCall(resource, token, plan.description(), write);
-    }
-
-    /** Adds the checks for the Context's other fenced leases to the plan of a write. */
-    private GuardTransaction.Plan withOtherLeases(
-            GuardTransaction.Plan plan, String resource, FencingToken token, ContextView context) {
-        FencedLeases.Chain<C> chain = chains.in(context);
-        if (chain == null) {
-            return plan;
-        }
-        SortedMap<String, FencingToken> others = new TreeMap<>(chain.tokens());
-        others.remove(resource);
-        return others.isEmpty() ? plan : fences.entering(plan, resource, token, others);
+        SortedMap<String, FencingToken> tokens = GuardedWrites.only(resource, token);
+        UnaryOperator<Throwable> failed = error -> FailedAdvance.handle(grant, token, null, error);
+        return advancesInWrite()
+                ? writes.advanceInWrite(tokens, failed, work)
+                : writes.advanceThenWrite(tokens, failed, work);
     }
 
     /** Validates a statement, for callers that learn the resource and token later. */
@@ -319,25 +282,31 @@ public final class SqlGuard<C> {
 
     public Update update(String resource, FencingToken token, String sql) {
         Update update = fences.update(resource, token, sql);
-        return update.then(rows -> fenceCall(resource, token, update.description(), inTurns(token, rows)));
+        SortedMap<String, FencingToken> tokens = GuardedWrites.only(resource, token);
+        return update.then(rows -> fenceCall(tokens, update.description(), runUpdate(token, rows)));
     }
 
     public Update update(RowFence rows, String key, FencingToken token, String sql) {
-        return fences.update(rows, key, token, sql).then(written -> observed(inTurns(token, written)));
+        return fences.update(rows, key, token, sql).then(written -> observed(runUpdate(token, written)));
     }
 
-    private static Mono<Long> inTurns(FencingToken token, Mono<Long> update) {
-        return Mono.deferContextual(context -> CallTurns.mark(update, token, null, context));
+    private Mono<Long> runUpdate(FencingToken token, Mono<Long> update) {
+        return Mono.deferContextual(context -> {
+            enclosing.warnOfUpdate(token, context);
+            return CallTurns.mark(update, List.of(token), null, context);
+        });
     }
 
     /**
-     * Records a lease's token as fenced, so that the application's own writes under that lease are checked. It sends
-     * nothing, and the JDBC wrapper calls it before the advance. It has no effect unless something checks this pool's
-     * leases and the resource is the token's lock.
+     * Records a lease's token as fenced, so that the other writes under that lease check it. It sends nothing, and the
+     * JDBC wrapper calls it before the advance. It has no effect unless the resource is the token's lock.
      */
     public void fenced(String resource, FencingToken token) {
         runner.fenced.add(this, resource, token);
         chains.add(this, resource, token);
+        if (!isRecorded() && recordsAdvances()) {
+            enclosing.noteAdvanced(resource, token);
+        }
     }
 
     /**
@@ -365,27 +334,27 @@ public final class SqlGuard<C> {
         return runner.ofCaller(Objects.requireNonNull(connection, "connection"));
     }
 
-    /**
-     * Runs a call that locks a fence. Rejects it inside a write to the same resource, where it would deadlock. (E21)
-     */
-    private <T> Mono<T> fenceCall(String resource, FencingToken token, String description, Mono<T> call) {
-        return observed(new NestedWriteCheck(database, resource)
-                .rejectInside(description, terminateStuckHolderOnTimeout(call, resource, token)));
+    /** Runs a call that locks fences. Rejects it inside a write to one of them, where it would deadlock. (E21) */
+    <T> Mono<T> fenceCall(Map<String, FencingToken> tokens, String description, Mono<T> call) {
+        return observed(NestedWriteCheck.rejectInside(
+                database, tokens.keySet(), description, terminateStuckHoldersOnTimeout(call, tokens)));
     }
 
     /**
-     * Tries to free the fence for the next attempt after a lock or statement timeout on PostgreSQL. The call still
+     * Tries to free the fences for the next attempt after a lock or statement timeout on PostgreSQL. The call still
      * fails, and the search runs in the background. It can terminate another session, so the caller needs a valid
      * lease, which proves that the earlier holder has lost the lock. (E13)
      */
-    <T> Mono<T> terminateStuckHolderOnTimeout(Mono<T> call, String resource, FencingToken token) {
+    <T> Mono<T> terminateStuckHoldersOnTimeout(Mono<T> call, Map<String, FencingToken> tokens) {
         return call.onErrorResume(
                 FencingGuardException.class,
                 error -> Mono.deferContextual(context -> {
-                    Supplier<Duration> lease = leases.remaining(context, token);
-                    if (lease != null && !lease.get().isZero()) {
-                        fences.endStuckHolder(resource, token, error);
-                    }
+                    tokens.forEach((resource, token) -> {
+                        Supplier<Duration> lease = leases.remaining(context, token);
+                        if (lease != null && !lease.get().isZero()) {
+                            fences.endStuckHolder(resource, token, error);
+                        }
+                    });
                     return Mono.error(error);
                 }));
     }

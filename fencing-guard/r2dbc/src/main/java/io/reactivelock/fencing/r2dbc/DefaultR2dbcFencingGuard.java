@@ -11,13 +11,17 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.internal.LeaseLookup;
+import io.reactivelock.fencing.internal.MultiLockWrite;
 import io.reactivelock.fencing.internal.SqlGuard;
+import io.reactivelock.fencing.internal.turns.CancelledWork;
 import io.reactivelock.fencing.internal.turns.FailedAdvance;
+import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.internal.BindRecorder;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -76,6 +80,20 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
         return Mono.defer(() -> guard.advancesInWrite()
                 ? acquireAndWrite(locks, first, work)
                 : withLock(locks, request, lease -> write(lease.name(), lease.token(), whileValid(lease, work))));
+    }
+
+    @Override
+    public <T> Mono<T> lockAllAndWrite(
+            LockClient locks,
+            Collection<LockRequest> requests,
+            Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        Objects.requireNonNull(work, "work");
+        MultiLockWrite.Locks<T> client = (request, inner) -> locks.<T>withLock(
+                request,
+                lease -> inner.apply(new MultiLockWrite.Grant(lease.name(), lease.token(), lease::isValid))
+                        .doOnCancel(() -> CancelledWork.record(lease)));
+        return RolledBackWrites.failIfAny(MultiLockWrite.<Connection, T>of(guard, requests, client, work));
     }
 
     /**

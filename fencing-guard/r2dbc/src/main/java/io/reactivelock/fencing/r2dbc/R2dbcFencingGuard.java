@@ -12,6 +12,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -65,7 +66,8 @@ public interface R2dbcFencingGuard extends FencingGuard {
     }
 
     /**
-     * Exempts a write from the check that the Spring starter adds under a fenced lock, as for the record of a failure.
+     * Exempts a write from the checks of the enclosing locks, as for the record of a failure. These are the checks
+     * that {@link #write} adds for other leases, and those that the Spring starter adds to the application's own SQL.
      * Use it as {@code write.contextWrite(R2dbcFencingGuard::unchecked)}, around a statement outside a transaction or
      * around a whole transaction. The guard's own calls still check the tokens that they are given.
      *
@@ -213,7 +215,37 @@ public interface R2dbcFencingGuard extends FencingGuard {
     }
 
     /**
+     * Acquires several locks, runs the work in one guarded transaction, commits and releases the locks. It extends
+     * {@link #lockAndWrite}, and has the same errors. The transaction commits only if none of the locks has passed to
+     * another holder.
+     *
+     * <p>The locks are acquired in name order, each within its own wait time, so overlapping calls cannot deadlock.
+     * All are released after a timeout, a failure, the loss of one, or a cancellation.
+     * If a fence is above its token, the call acquires all locks again, up to {@link FencingGuardOptions#grants()} times
+     * for each fence.
+     *
+     * @param locks the client that acquires the locks
+     * @param requests 1 to 100 requests with distinct names, in any order
+     * @param work runs statements on the connection, as for {@code write}
+     * @param <T> type of the value
+     * @return the work's value, after the commit. The default implementation signals
+     *     {@link UnsupportedOperationException}, so a wrapper of a guard must delegate this method
+     * @throws IllegalArgumentException if there is no request, there are too many, or a name is repeated
+     */
+    default <T> Mono<T> lockAllAndWrite(
+            LockClient locks,
+            Collection<LockRequest> requests,
+            Function<? super Connection, ? extends Publisher<? extends T>> work) {
+        return Mono.error(() ->
+                new UnsupportedOperationException(getClass().getName() + " does not implement lockAllAndWrite()"));
+    }
+
+    /**
      * Begins a transaction, checks the token, runs the work and commits.
+     *
+     * <p>Before the commit, it also checks the other leases in the Reactor Context that have advanced through this pool,
+     * unless they were released after their work. {@link #unchecked} turns that off. The lease of an enclosing
+     * {@code lockAndWrite} is not checked, because its advance is not committed yet; use {@link #lockAllAndWrite}.
      *
      * <p>The work runs to completion. After the commit, the call emits the work's first value, or completes empty if
      * the work was empty. An error of the work rolls back and passes through. A cancel stops the work and its running
@@ -284,7 +316,8 @@ public interface R2dbcFencingGuard extends FencingGuard {
 
     /**
      * Checks the token and writes in one statement and one round trip. The holder's {@link #advance} must have
-     * completed, because a statement only sees the snapshot from its start. Otherwise the update is rejected.
+     * completed, because a statement only sees the snapshot from its start. Otherwise the update is rejected. Only this
+     * token is checked, so use {@code write} under several locks; the guard warns once.
      *
      * <p>Emits the number of rows written. A cancel only stops a statement that was not sent yet. If the connection is
      * lost after the statement was sent, the outcome is unknown.

@@ -12,6 +12,7 @@ import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.LeaseLookup;
+import io.reactivelock.fencing.internal.MultiLockWrite;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.turns.FailedAdvance;
 import io.reactivelock.mutiny.MutinyLease;
@@ -29,6 +30,7 @@ import io.vertx.mutiny.sqlclient.SqlConnection;
 import io.vertx.mutiny.sqlclient.Tuple;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -269,6 +271,37 @@ public final class MutinyFencingGuard {
     }
 
     /**
+     * Acquires several locks, runs the work in one guarded transaction, commits and releases the locks. It extends
+     * {@link #lockAndWrite}, and has the same errors. The transaction commits only if none of the locks has passed to
+     * another holder.
+     *
+     * <p>The locks are acquired in name order, each within its own wait time, so overlapping calls cannot deadlock.
+     * All are released after a timeout, a failure, the loss of one, or a cancellation.
+     * If a fence is above its token, the call acquires all locks again, up to {@link FencingGuardOptions#grants()} times
+     * for each fence.
+     *
+     * @param locks the client that acquires the locks
+     * @param requests 1 to 100 requests with distinct names, in any order
+     * @param work runs statements on the connection, as for {@code write}
+     * @param <T> type of the item
+     * @return the work's item, after the commit
+     * @throws IllegalArgumentException if there is no request, there are too many, or a name is repeated
+     */
+    public <T> Uni<T> lockAllAndWrite(
+            MutinyLockClient locks,
+            Collection<LockRequest> requests,
+            Function<? super SqlConnection, Uni<? extends T>> work) {
+        Objects.requireNonNull(locks, "locks");
+        Function<io.vertx.sqlclient.SqlConnection, Uni<? extends T>> statements = wrapped(work);
+        MultiLockWrite.Locks<T> client = (request, inner) -> Bridge.<T>mono(locks.<T>withLock(
+                request,
+                lease -> borrowing(inner.apply(new MultiLockWrite.Grant(lease.name(), lease.token(), lease::isValid)))
+                        .invoke(() -> AdvanceRegistry.noteFinished(lease.token()))));
+        return Bridge.uni(MultiLockWrite.<io.vertx.sqlclient.SqlConnection, T>of(
+                guard, requests, client, handle -> Caller.<T>ofCall(() -> statements.apply(handle))));
+    }
+
+    /**
      * Calls {@link #write(String, FencingToken, Function)} with the name and the token of a lease.
      *
      * @param lease the lease from {@link #withLock}
@@ -334,7 +367,8 @@ public final class MutinyFencingGuard {
 
     /**
      * Checks the token and runs one statement, which saves the round trips of {@code write}. The holder's {@link
-     * #advance} must have completed. Only this token is checked, so use {@code write} under several locks.
+     * #advance} must have completed. Only this token is checked, so use {@code write} under several locks; the guard
+     * warns once.
      *
      * <p>Cancelling does not undo a statement that was already sent. If the connection is lost after that, the outcome
      * is unknown.

@@ -122,6 +122,25 @@ final class MySqlFenceSql {
     }
 
     /**
+     * Returns the call that locks one more fence in a guarded transaction. Unlike {@link #check}, it takes no snapshot,
+     * so the token must have advanced.
+     */
+    static Sql lock(String resource, FencingToken token, Duration lease) {
+        List<Object> values =
+                List.of(MySqlArguments.resource(resource, token), token.value(), holder(token), lease.toMillis());
+        return new Sql("CALL fencing_guard_pass(UNHEX(?), ?, UNHEX(?), ?)", values, false);
+    }
+
+    /**
+     * Returns the first step of an advance, which waits for the application transactions of earlier holders. Send it in
+     * auto-commit. It appends the sessions that it terminates to {@code @fencing_guard_ended}.
+     */
+    String awaitEntries(String resource, FencingToken token) {
+        return UNLIMITED + "CALL fencing_guard_await_entries_2(X'" + MySqlArguments.resource(resource, token) + "', "
+                + (token.value() - 1) + ", " + graceMillis + ", @fencing_guard_ended)";
+    }
+
+    /**
      * Returns the call that begins a guarded transaction. It replies with 1 if the work must run, or 0 if the operation
      * is already stored, and with the address of the session. End the transaction with {@link #COMMIT}. After an error,
      * send {@link MySqlTransactionSql#ROLLBACK} and {@link MySqlTransactionSql#RESET}, unless the error reports that a

@@ -22,6 +22,7 @@ import io.reactivelock.shared.internal.TurnState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
@@ -50,6 +51,7 @@ final class MySqlFences implements Fences {
     private final MySqlDdlRunner ddl;
     private final MySqlUpdateRunner updates;
     private final MySqlGuardState shared;
+    private final MySqlJointAdvance jointAdvance;
 
     MySqlFences(CallRunner<?> runner, MySqlDialect dialect, LeaseLookup leases) {
         this.runner = runner;
@@ -58,6 +60,7 @@ final class MySqlFences implements Fences {
         this.leases = leases;
         this.shared = new MySqlGuardState(runner, errors);
         this.fence = shared.sql();
+        this.jointAdvance = new MySqlJointAdvance(dialect, shared, runner.options());
         this.ddl = new MySqlDdlRunner(runner, shared);
         this.updates = new MySqlUpdateRunner(runner, errors, shared.settings());
     }
@@ -115,6 +118,31 @@ final class MySqlFences implements Fences {
                 Mono.fromSupplier(progress)
                         .flatMap(advanced ->
                                 runner.callProcedures(description, session -> advanceEach(session, sorted, advanced))));
+    }
+
+    @Override
+    public Call<Void> advanceTogether(SortedMap<String, FencingToken> tokens) {
+        String description = describe("advance of", tokens);
+        return new Call<>(
+                description,
+                runner.callProcedures(description, session -> advanceTogether(session, description, tokens)));
+    }
+
+    private Mono<Void> advanceTogether(
+            MonitoredSession<?> session, String description, SortedMap<String, FencingToken> tokens) {
+        Mono<Boolean> joint =
+                tokens.size() == 1 ? Mono.just(false) : jointAdvance.tryAdvance(session, description, tokens);
+        return joint.flatMap(isDone -> isDone ? Mono.empty() : advanceEach(session, tokens, (resource, token) -> {}));
+    }
+
+    private static String describe(String operation, SortedMap<String, FencingToken> tokens) {
+        tokens.forEach(MySqlArguments::requireResource);
+        String first = MySqlFenceSql.describe(operation, tokens.firstKey(), firstToken(tokens));
+        return Fences.describe(first, tokens.size());
+    }
+
+    private static FencingToken firstToken(SortedMap<String, FencingToken> tokens) {
+        return Objects.requireNonNull(tokens.get(tokens.firstKey()));
     }
 
     private Mono<Void> advanceEach(
@@ -196,6 +224,11 @@ final class MySqlFences implements Fences {
     }
 
     @Override
+    public FenceCall highestTokenQuery(String resource) {
+        return MySqlFenceSql.highestToken(resource);
+    }
+
+    @Override
     public Mono<Void> check(MonitoredSession<?> callerSession, String resource, FencingToken token) {
         String description = MySqlFenceSql.describe("check of", resource, token);
         return Mono.deferContextual(context -> {
@@ -239,38 +272,76 @@ final class MySqlFences implements Fences {
                 transaction -> dialect.commit(transaction.monitored(), description));
     }
 
+    @Override
+    public GuardTransaction.Plan write(SortedMap<String, FencingToken> tokens) {
+        String description = describe("write to", tokens);
+        return write(tokens.firstKey(), firstToken(tokens), null)
+                .afterOpen(transaction -> Flux.fromIterable(tokens.entrySet())
+                        .skip(1)
+                        .concatMap(one -> transaction
+                                .monitored()
+                                .send(MySqlFenceSql.lock(
+                                        one.getKey(), one.getValue(), idleLimit(transaction.context(), one.getValue())))
+                                .onErrorMap(e -> errors.ofFence(description, one.getKey(), one.getValue(), e)))
+                        .then());
+    }
+
+    /** Reads after the work, which would otherwise get an older snapshot than that of its own first read. */
+    @Override
+    public GuardTransaction.Plan withFenceRead(
+            GuardTransaction.Plan write, Function<GuardTransaction<?>, Mono<Void>> read) {
+        return write.beforeCommit(read);
+    }
+
+    @Override
+    public Mono<Void> checkBeforeCommit(
+            MonitoredSession<?> session, String description, SortedMap<String, FencingToken> tokens) {
+        return session.limit(transactionFence(session, description, tokens, new SessionState())
+                .check());
+    }
+
     /**
      * Extends a write with an entry check and a commit check for the caller's other leases. The entry check replaces
-     * {@code @fencing_guard_check}, by which enforced tables recognise the transaction, so the write's own token is
+     * {@code @fencing_guard_check}, by which enforced tables recognise the transaction, so the write's own tokens are
      * checked again.
      */
     @Override
     public GuardTransaction.Plan entering(
-            GuardTransaction.Plan write, String resource, FencingToken token, SortedMap<String, FencingToken> others) {
+            GuardTransaction.Plan write, SortedMap<String, FencingToken> own, SortedMap<String, FencingToken> others) {
         String description = write.description();
-        Function<MonitoredSession<?>, TransactionFence> fenceOn =
-                session -> transactionFence(session, description, others, new SessionState());
         return write.afterOpen(transaction -> {
                     MonitoredSession<?> session = transaction.monitored();
-                    TransactionFence othersFence = fenceOn.apply(session);
+                    TransactionFence othersFence = transactionFence(session, description, others, new SessionState());
                     transaction.cleanUpWith(Mono.defer(() -> othersFence.rollBack(Mono.empty())));
                     return othersFence
                             .open(new TreeMap<>())
-                            .then(sendCheck(session, resource, token, transaction.context()))
+                            .thenMany(Flux.fromIterable(own.entrySet()))
+                            .concatMap(one -> sendCheck(session, one.getKey(), one.getValue(), transaction.context()))
                             .then(transaction.compare(others, othersFence::highestToken));
                 })
-                .beforeCommit(transaction -> transaction
-                        .monitored()
-                        .limit(fenceOn.apply(transaction.monitored()).check())
+                .beforeCommit(transaction -> checkBeforeCommit(transaction.monitored(), description, others)
                         .onErrorMap(e -> errors.translateGuardError(description, Stage.OPEN, e)));
     }
 
+    /** Returns a write that first advances its fences. Several of them share a commit before the work. */
+    @Override
+    public GuardTransaction.Plan advancingWrite(SortedMap<String, FencingToken> tokens) {
+        if (tokens.size() == 1) {
+            return advancingWrite(tokens.firstKey(), firstToken(tokens));
+        }
+        GuardTransaction.Plan write = write(tokens);
+        return new GuardTransaction.Plan(
+                write.description(),
+                transaction -> advanceTogether(transaction.monitored(), describe("advance of", tokens), tokens)
+                        .then(Mono.defer(() -> write.open().apply(transaction))),
+                write.commit());
+    }
+
     /**
-     * Returns a write that first advances the fence. The advance usually shares the work's transaction, and is then
+     * Returns a write that first advances one fence. The advance usually shares the work's transaction, and is then
      * rolled back with it. If the server replies that it has only advanced, a normal begin follows.
      */
-    @Override
-    public GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
+    private GuardTransaction.Plan advancingWrite(String resource, FencingToken token) {
         GuardTransaction.Plan write = write(resource, token, null);
         String description = write.description();
         return new GuardTransaction.Plan(

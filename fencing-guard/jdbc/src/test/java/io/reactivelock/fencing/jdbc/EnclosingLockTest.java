@@ -1,0 +1,92 @@
+package io.reactivelock.fencing.jdbc;
+
+import static io.reactivelock.Waiting.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.reactivelock.ChangesJvm;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LogCapture;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.r2dbc.Database;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.Map;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The guard's {@code write} on a thread that holds a second lock. */
+@ChangesJvm("the loggers")
+class EnclosingLockTest {
+    private static final FencingGuardOptions PATIENT =
+            FencingGuardOptions.defaults().replyTimeout(PATIENCE).idleInTransactionTimeout(PATIENCE);
+
+    @RegisterExtension
+    final LogCapture log = new LogCapture("JdbcFencingGuard");
+
+    private final Database database = Database.shared().another();
+    private final DataSource pool = Driver.POSTGRESQL.connections(database, database.host(), database.port(), Map.of());
+    private final JdbcFencingGuard guard = JdbcFencingGuard.create(pool, PATIENT);
+    private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
+    private final BlockingLockClient plain = BlockingLockClient.create(locks);
+
+    @AfterEach
+    void closeTheClient() {
+        locks.close().block(PATIENCE);
+    }
+
+    @Test
+    void warnsOnceOfALockThatHasNotAdvanced() throws SQLException {
+        writeUnderAnotherLock();
+        plain.guard(guard).runWithLock(request("advanced"), lease -> writeUnderAnotherLock());
+        assertThat(log.getErrContent()).isEmpty();
+
+        plain.runWithLock(request("outer"), lease -> {
+            writeUnderAnotherLock();
+            writeUnderAnotherLock();
+        });
+
+        assertThat(log.getErrContent())
+                .containsOnlyOnce("enclosing lock 'outer'")
+                .contains("BlockingLockClient.guard(guard)");
+    }
+
+    /** Another guard on the pool leaves the same record as a lock backend that advances with its grant. */
+    @Test
+    void checksALockWhoseAcquisitionHasAdvancedIt() {
+        JdbcFencingGuard other = JdbcFencingGuard.create(pool, PATIENT);
+
+        assertThatThrownBy(() -> plain.guard(other).runWithLock(request("outer"), lease -> {
+                    takeOver(lease);
+                    writeUnderAnotherLock();
+                }))
+                .isInstanceOfSatisfying(
+                        StaleTokenException.class, e -> assertThat(e.resource()).isEqualTo("outer"));
+
+        assertThat(database.number("SELECT count(*) FROM log")).isZero();
+    }
+
+    private void takeOver(Lease lease) {
+        guard.advance(lease.name(), Database.token(lease.token().value() + 1)).block(PATIENCE);
+    }
+
+    private void writeUnderAnotherLock() throws SQLException {
+        plain.runWithLock(
+                request("inner"),
+                lease -> guard.write(
+                        lease.name(),
+                        lease.token(),
+                        tx -> tx.createStatement().executeUpdate("INSERT INTO log (resource) VALUES ('inner')")));
+    }
+
+    private static LockRequest request(String name) {
+        return LockRequest.of(name).leaseTime(Duration.ofHours(1)).waitTime(PATIENCE);
+    }
+}

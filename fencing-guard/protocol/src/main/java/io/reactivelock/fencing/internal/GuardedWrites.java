@@ -1,0 +1,152 @@
+package io.reactivelock.fencing.internal;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.GuardObservation;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.shared.internal.TokenFloors;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs the transactions that a {@link SqlGuard} begins and commits itself. Each has one or more tokens, sorted by
+ * resource, whose fences stay locked during the work. It also checks the leases of the enclosing calls. Thread-safe.
+ *
+ * @param chains the leases that a write checks from its start, instead of only at its commit
+ * @param <C> the driver's type of a connection
+ */
+record GuardedWrites<C>(
+        SqlGuard<C> guard, FencedLeases<C> chains, EnclosingLeases enclosing, GuardObservation observation) {
+
+    static SortedMap<String, FencingToken> only(String resource, FencingToken token) {
+        SortedMap<String, FencingToken> tokens = new TreeMap<>();
+        tokens.put(resource, token);
+        return tokens;
+    }
+
+    <T> Mono<T> write(
+            GuardTransaction.Plan plan,
+            SortedMap<String, FencingToken> tokens,
+            @Nullable String operation,
+            Function<? super C, ? extends Publisher<? extends T>> work) {
+        Mono<T> write = Mono.deferContextual(context -> {
+            Function<GuardTransaction<C>, Mono<T>> body = transaction -> {
+                transaction.markChecked(Objects.requireNonNull(tokens.get(tokens.firstKey())));
+                return transaction.runWork(connection ->
+                        NestedWriteCheck.<T>mark(guard.database, tokens.keySet(), work.apply(connection), transaction));
+            };
+            FencedLeases.Chain<C> chain = chains.in(context);
+            Mono<T> run = chain == null
+                    ? guard.runner.run(enclosing.addTo(plan, tokens.keySet(), context), body)
+                    : runEntering(plan, tokens, chain, body);
+            return CallTurns.mark(run, tokens.values(), operation, context);
+        });
+        return guard.fenceCall(tokens, plan.description(), write);
+    }
+
+    /**
+     * Advances the fences in the work's transaction, if the dialect can. A rollback may undo that advance.
+     *
+     * @param advanceFailed maps an error before the work. After a later one, a retry would run the work twice
+     */
+    <T> Mono<T> advanceInWrite(
+            SortedMap<String, FencingToken> tokens,
+            UnaryOperator<Throwable> advanceFailed,
+            Function<? super C, ? extends Publisher<? extends T>> work) {
+        GuardTransaction.Plan plan = guard.fences.advancingWrite(tokens);
+        return Mono.defer(() -> {
+            long since = observation.isObserved() ? observation.moment() : 0;
+            AtomicBoolean hasBegun = new AtomicBoolean();
+            return this.<T>write(plan, tokens, null, connection -> {
+                        hasBegun.set(true);
+                        reportAdvance(tokens, since);
+                        return work.apply(connection);
+                    })
+                    .onErrorMap(error -> !hasBegun.get(), error -> advanceFailed.apply(reportRefusal(tokens, error)));
+        });
+    }
+
+    /** Commits the advance of all fences, and then runs the work in a second transaction. */
+    <T> Mono<T> advanceThenWrite(
+            SortedMap<String, FencingToken> tokens,
+            UnaryOperator<Throwable> advanceFailed,
+            Function<? super C, ? extends Publisher<? extends T>> work) {
+        Fences.Call<Void> advance = guard.fences.advanceTogether(tokens);
+        return Mono.fromSupplier(observation::moment)
+                .flatMap(since -> guard.fenceCall(tokens, advance.description(), advance.result())
+                        .doOnSuccess(done -> {
+                            tokens.forEach(guard::fenced);
+                            reportAdvance(tokens, since);
+                        }))
+                .onErrorMap(error -> advanceFailed.apply(reportRefusal(tokens, error)))
+                .then(this.<T>write(guard.fences.write(tokens), tokens, null, work));
+    }
+
+    private void reportAdvance(SortedMap<String, FencingToken> tokens, long since) {
+        if (observation.isObserved()) {
+            tokens.forEach((resource, token) -> observation.advanced(resource, token, since));
+        }
+    }
+
+    /** Tells the lock client of a fence that has rejected its token. Returns the same error. */
+    private static Throwable reportRefusal(SortedMap<String, FencingToken> tokens, Throwable error) {
+        if (error instanceof StaleTokenException stale) {
+            FencingToken refused = tokens.get(stale.resource());
+            if (refused != null) {
+                TokenFloors.refused(refused, stale.highest());
+            }
+        }
+        return error;
+    }
+
+    /**
+     * Runs a write that registers for the chain's other leases. Their next holder terminates its session, which would
+     * look like a lost connection, and invite a retry with the stale token. (E13)
+     */
+    private <T> Mono<T> runEntering(
+            GuardTransaction.Plan plan,
+            SortedMap<String, FencingToken> tokens,
+            FencedLeases.Chain<C> chain,
+            Function<GuardTransaction<C>, Mono<T>> body) {
+        SortedMap<String, FencingToken> others = new TreeMap<>(chain.tokens());
+        others.keySet().removeAll(tokens.keySet());
+        if (others.isEmpty()) {
+            return guard.runner.run(plan, body);
+        }
+        AtomicReference<@Nullable MonitoredSession<C>> session = new AtomicReference<>();
+        return guard.runner
+                .run(guard.fences.entering(plan, tokens, others), (GuardTransaction<C> transaction) -> {
+                    session.set(transaction.monitored());
+                    return body.apply(transaction);
+                })
+                .onErrorResume(
+                        error -> mayBeTerminated(session.get(), error),
+                        error -> failIfStale(plan.description(), others).then(GuardTransaction.fail(error)));
+    }
+
+    private static boolean mayBeTerminated(@Nullable MonitoredSession<?> session, Throwable error) {
+        return session != null
+                && session.isUnusable()
+                && !session.hasAbandonedStatement()
+                && !(error instanceof StaleTokenException)
+                && !FencingException.hasUnknownOutcome(error);
+    }
+
+    /** Reads the fences on another connection. The result only improves an error, so a failed read is ignored. */
+    private Mono<Void> failIfStale(String description, SortedMap<String, FencingToken> tokens) {
+        return guard.runner
+                .<Void>query(
+                        description,
+                        second -> new FenceReader(second, guard.fences::highestTokenQuery).requireCurrent(tokens))
+                .timeout(guard.runner.options().lockTimeout())
+                .onErrorComplete(error -> !(error instanceof StaleTokenException));
+    }
+}

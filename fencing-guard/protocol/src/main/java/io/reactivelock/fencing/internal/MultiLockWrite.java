@@ -1,0 +1,168 @@
+package io.reactivelock.fencing.internal;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.GrantRetry;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.turns.FailedAdvance;
+import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.RefusableLease;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Mono;
+
+/**
+ * The implementation of {@code lockAllAndWrite} for all SQL guards. It nests one {@code withLock} for each request, and
+ * advances and writes inside the innermost. If a fence rejects its token, it releases all locks and starts again, with
+ * a token above that fence. Each lock has its own limit of grants. Immutable. (E2, E15)
+ *
+ * @param <C> the driver's type of a connection
+ * @param <T> the type of the work's value
+ */
+public final class MultiLockWrite<C, T> {
+    /** A server may keep a lock for each name until the commit, in a table that all its sessions share. */
+    public static final int MAX_LOCKS = 100;
+
+    private final SqlGuard<C> guard;
+    private final Locks<T> locks;
+    private final Function<? super C, ? extends Publisher<? extends T>> work;
+
+    /** The {@code withLock} of any API. It must cancel the work before it reports a loss, and pass on a cancellation. */
+    @FunctionalInterface
+    public interface Locks<T> {
+        Mono<T> withLock(LockRequest request, Function<Grant, Mono<T>> work);
+    }
+
+    /** A lease of any API. */
+    public record Grant(String name, FencingToken token, BooleanSupplier isValid) {}
+
+    private MultiLockWrite(
+            SqlGuard<C> guard, Locks<T> locks, Function<? super C, ? extends Publisher<? extends T>> work) {
+        this.guard = guard;
+        this.locks = locks;
+        this.work = work;
+    }
+
+    /** Returns the call, or throws unless there are 1 to {@link #MAX_LOCKS} requests with distinct names. */
+    public static <C, T> Mono<T> of(
+            SqlGuard<C> guard,
+            Collection<LockRequest> requests,
+            Locks<T> locks,
+            Function<? super C, ? extends Publisher<? extends T>> work) {
+        List<GrantRetry> first = new ArrayList<>(requests.size());
+        for (LockRequest request : inOrder(requests)) {
+            first.add(GrantRetry.first(request, guard.runner.options()));
+        }
+        return new MultiLockWrite<C, T>(guard, locks, work).attempt(first);
+    }
+
+    /** Sorts the requests as {@code MultiLock} does, so that the two cannot deadlock. */
+    private static List<LockRequest> inOrder(Collection<LockRequest> requests) {
+        List<LockRequest> sorted = new ArrayList<>(requests);
+        if (sorted.isEmpty() || sorted.size() > MAX_LOCKS) {
+            throw new IllegalArgumentException(
+                    "requests must have 1 to " + MAX_LOCKS + " locks, but had " + sorted.size());
+        }
+        sorted.sort(Comparator.comparing(LockRequest::name));
+        for (int i = 1; i < sorted.size(); i++) {
+            String name = sorted.get(i).name();
+            if (name.equals(sorted.get(i - 1).name())) {
+                throw new IllegalArgumentException(
+                        "requests must have distinct names, but had '" + excerpt(name) + "' twice");
+            }
+        }
+        return sorted;
+    }
+
+    private Mono<T> attempt(List<GrantRetry> retries) {
+        return Mono.defer(() -> new Attempt(retries).run());
+    }
+
+    /** One acquisition of all locks, and the write under them. */
+    private final class Attempt {
+        private final List<GrantRetry> retries;
+
+        /** The position of the lock whose fence has rejected its token. Any position can report another error. */
+        private volatile int refused;
+
+        private volatile boolean hasBegun;
+
+        Attempt(List<GrantRetry> retries) {
+            this.retries = retries;
+        }
+
+        Mono<T> run() {
+            return lockNext(List.of())
+                    .onErrorResume(error -> retries.get(refused).failed(error, this::again, GuardTransaction::fail));
+        }
+
+        private Mono<T> again(GrantRetry next) {
+            List<GrantRetry> changed = new ArrayList<>(retries);
+            changed.set(refused, next);
+            return attempt(changed);
+        }
+
+        private Mono<T> lockNext(List<Grant> outer) {
+            return locks.withLock(retries.get(outer.size()).request(), grant -> {
+                List<Grant> held = new ArrayList<>(outer.size() + 1);
+                held.addAll(outer);
+                held.add(grant);
+                return Mono.defer(() -> held.size() < retries.size() ? lockNext(held) : write(held))
+                        .doOnError(error -> dropMinimumHoldIfUnused(grant.token()));
+            });
+        }
+
+        /** A minimum hold prevents a second run of the work, but without a first run it would only block a retry. */
+        private void dropMinimumHoldIfUnused(FencingToken token) {
+            if (!hasBegun && KnownTurns.of(token) == null) {
+                RefusableLease.markUnused(token);
+            }
+        }
+
+        private Mono<T> write(List<Grant> held) {
+            SortedMap<String, FencingToken> tokens = new TreeMap<>();
+            // A nested call commits its advance first, because the outer lease outlasts a rollback of the work. (A17)
+            boolean isNested = false;
+            for (Grant grant : held) {
+                tokens.put(grant.name(), grant.token());
+                isNested |= KnownTurns.of(grant.token()) != null;
+            }
+            Function<C, Mono<T>> whileValid = connection -> begin(held, connection);
+            return isNested || !guard.advancesInWrite()
+                    ? guard.writes.advanceThenWrite(tokens, error -> advanceFailed(held, error), whileValid)
+                    : guard.writes.advanceInWrite(tokens, error -> advanceFailed(held, error), whileValid);
+        }
+
+        /** Skips the work if a lease has ended during the wait for the fences. Its {@code withLock} reports the loss. */
+        private Mono<T> begin(List<Grant> held, C connection) {
+            return Mono.deferContextual(context -> {
+                for (Grant grant : held) {
+                    if (!grant.isValid().getAsBoolean()) {
+                        return Mono.empty();
+                    }
+                    // A nested call's own advance would wait for this transaction.
+                    Lease.current(context, grant.name()).ifPresent(lease -> lease.noteAdvanced(guard.database));
+                }
+                hasBegun = true;
+                return GuardTransaction.<C, T>firstValue(connection, work);
+            });
+        }
+
+        private Throwable advanceFailed(List<Grant> held, Throwable error) {
+            if (error instanceof StaleTokenException stale) {
+                refused = Math.max(0, held.stream().map(Grant::name).toList().indexOf(stale.resource()));
+            }
+            return FailedAdvance.handle(retries.get(refused), held.get(refused).token(), null, error);
+        }
+    }
+}

@@ -1,0 +1,303 @@
+package io.reactivelock.fencing.r2dbc;
+
+import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.reactivelock.FencingToken;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.MySqlExtension;
+import io.reactivelock.testservers.MySqlFlavour;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
+import reactor.util.context.Context;
+import reactor.util.context.ContextView;
+
+/** Writes under several locks on R2DBC: {@code lockAllAndWrite}, and the check of enclosing locks. */
+class SeveralLocksTest {
+    @Nested
+    class OnPostgres extends OnR2dbc {
+        @Override
+        GuardDatabase newDatabase() {
+            return Database.shared().another();
+        }
+
+        @Test
+        void advancesSeparatelyAboveReadCommitted() {
+            Map<String, String> settings = Map.of(GuardDatabase.ISOLATION, "repeatable read");
+            R2dbcFencingGuard.create(database.sessions(database.host(), database.port(), settings), PATIENT)
+                    .lockAllAndWrite(locks, requests(2, same -> same), this::write)
+                    .block(PATIENCE);
+
+            assertThat(written()).isOne();
+        }
+
+        @Test
+        void enclosingLocksBeyondTheLimitTakeNoAdvisoryLocks() {
+            String count = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()";
+            database.execute("CREATE TABLE probe (id int)");
+            database.execute("CREATE FUNCTION probe() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ASSERT (" + count
+                    + ") = 0; RETURN NULL; END $$");
+            database.execute("CREATE CONSTRAINT TRIGGER probe AFTER INSERT ON probe INITIALLY DEFERRED"
+                    + " FOR EACH ROW EXECUTE FUNCTION probe()");
+            Mono<Void> call = guard.write(tx -> Database.run(tx, "INSERT INTO probe VALUES (1)"));
+            for (LockRequest request : requests(102, same -> same)) {
+                Mono<Void> inner = call;
+                call = guard.withLock(locks, request, lease -> inner);
+            }
+
+            call.block(PATIENCE);
+
+            assertThat(number("SELECT count(*) FROM probe")).isOne();
+        }
+    }
+
+    @Nested
+    @Tag("full")
+    class OnMariaDb extends OnInnoDb {
+        @RegisterExtension
+        static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MARIADB);
+
+        @Override
+        GuardDatabase newDatabase() {
+            return MySqlGuardDatabase.create(SERVER.server(), MySqlDatabase::r2dbcMariadbUrl);
+        }
+    }
+
+    @Nested
+    @Tag("nightly")
+    class OnMySql extends OnInnoDb {
+        @RegisterExtension
+        static final MySqlExtension SERVER = MySqlExtension.of(MySqlFlavour.MYSQL);
+
+        @Override
+        GuardDatabase newDatabase() {
+            return MySqlGuardDatabase.create(SERVER.server(), MySqlDatabase::r2dbcMysqlUrl);
+        }
+    }
+
+    abstract static class OnInnoDb extends OnR2dbc {
+        /** The paused holder has entered an application's transaction, or has checked one and locks the fence. */
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void terminatesAPausedHolderOfTheSecondLock(boolean locksTheFence) {
+            advance(name(1), token(5)).block(PATIENCE);
+            String resource = HexFormat.of().formatHex(name(1).getBytes(StandardCharsets.UTF_8));
+            Connection paused = get(Mono.from(sessions(database).create()));
+            long session = Long.parseLong(get(on(paused).run(database.sessionId())));
+            on(paused)
+                    .run(
+                            locksTheFence
+                                    ? "CALL fencing_guard_begin_2(X'" + resource + "', 5, X'" + token(5).holder()
+                                            + "', 1, 5, 600, '')"
+                                    : "CALL fencing_guard_enter('" + resource + ":5:" + token(5).holder()
+                                            + ":0,', 'begin', 5, 0)")
+                    .block(PATIENCE);
+
+            call(2, this::insert).block(PATIENCE);
+
+            database.awaitEnded(session);
+            Mono.from(paused.close()).onErrorComplete().block(PATIENCE);
+        }
+    }
+
+    abstract static class OnR2dbc extends SeveralLocksContract.Cancellable {
+        GuardDatabase database;
+        R2dbcFencingGuard guard;
+        private ConnectionPool pool;
+
+        abstract GuardDatabase newDatabase();
+
+        @BeforeAll
+        void openTheGuard() {
+            database = newDatabase();
+            pool = Database.pool(sessions(database), 4);
+            guard = R2dbcFencingGuard.create(pool, PATIENT);
+        }
+
+        @AfterAll
+        void closeThePool() {
+            pool.disposeLater().block(PATIENCE);
+        }
+
+        @Override
+        protected Mono<String> lockAllAndWrite(
+                LockClient client, List<LockRequest> requests, Function<Transaction, Mono<String>> work) {
+            return guard.lockAllAndWrite(client, requests, connection -> work.apply(on(connection)));
+        }
+
+        @Override
+        protected Mono<Void> advance(String resource, FencingToken token) {
+            return guard.advance(resource, token);
+        }
+
+        @Override
+        protected long number(String query) {
+            return database.number(query);
+        }
+
+        @Override
+        protected boolean isPostgres() {
+            return database instanceof Database;
+        }
+
+        @Test
+        void enforcedTableAcceptsTheRowsOfAllLocks() {
+            R2dbcFencingGuard.create(sessions(database.owner()), PATIENT)
+                    .enforce("balance", "resource")
+                    .block(PATIENCE);
+            String rows = "INSERT INTO balance VALUES ('" + name(0) + "', 0, 0), ('" + name(1) + "', 0, 0)";
+
+            call(2, tx -> tx.run(rows).then(insert(tx))).block(PATIENCE);
+
+            assertThat(written()).isOne();
+        }
+
+        @Test
+        void workReentersEachOfItsLocks() { // A17
+            call(
+                            2,
+                            tx -> Flux.fromIterable(requests(2, LockRequest::reentrant))
+                                    .concatMap(request -> guard.withLock(locks, request, lease -> insert(tx)))
+                                    .then(Mono.empty()))
+                    .block(PATIENCE);
+
+            assertThat(written()).isEqualTo(2);
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void writeIsRejectedAfterATakeoverOfAnEnclosingLock(boolean isDuringTheWork) {
+            Mono<Void> takeOver = advance(name(0), token(10_000));
+            Mono<String> inner = (isDuringTheWork ? Mono.<Void>empty() : takeOver)
+                    .then(guard.lockAndWrite(
+                            locks, request(1), tx -> write(tx).then(takeOver).thenReturn("done")));
+
+            assertThatThrownBy(() -> underFirstLock(inner).block(PATIENCE))
+                    .isInstanceOfSatisfying(
+                            StaleTokenException.class,
+                            e -> assertThat(e.resource()).isEqualTo(name(0)))
+                    .hasMessageEndingWith("contextWrite(R2dbcFencingGuard::unchecked)");
+
+            assertThat(written()).isZero();
+        }
+
+        @Test
+        void uncheckedWriteIgnoresAStaleEnclosingLock() {
+            underFirstLock(advance(name(0), token(10_000))
+                            .then(writeUnderSecondLock(guard).contextWrite(R2dbcFencingGuard::unchecked)))
+                    .block(PATIENCE);
+
+            assertThat(written()).isOne();
+        }
+
+        @Test
+        void writeDoesNotWaitForAnOpenWriteOfTheEnclosingLock() {
+            underFirstLock(guard.write(tx -> write(tx).then(writeUnderSecondLock(guard))))
+                    .block(PATIENCE);
+
+            assertThat(written()).isEqualTo(2);
+        }
+
+        @Test
+        void backgroundTaskOutlivesTheReleaseOfTheEnclosingLock() {
+            Sinks.One<ContextView> context = Sinks.one();
+            Sinks.Empty<Void> begun = Sinks.empty();
+            Sinks.Empty<Void> overtaken = Sinks.empty();
+            Mono<String> work = guard.lockAndWrite(locks, request(1), tx -> {
+                begun.tryEmitEmpty();
+                return overtaken.asMono().then(write(tx));
+            });
+            CompletableFuture<String> task =
+                    context.asMono().flatMap(work::contextWrite).toFuture();
+
+            underFirstLock(Mono.deferContextual(own -> {
+                        context.tryEmitValue(own);
+                        return begun.asMono();
+                    }))
+                    .then(advance(name(0), token(10_000)))
+                    .block(PATIENCE);
+            overtaken.tryEmitEmpty();
+
+            assertThat(task).succeedsWithin(PATIENCE);
+            assertThat(written()).isOne();
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void writeIgnoresALockThatARouterHasAdvancedInAnotherDatabase(boolean hasAnOlderFenceHere) {
+            if (hasAnOlderFenceHere) {
+                advance(name(0), token(5)).block(PATIENCE);
+            }
+            ConnectionFactory other = sessions(database.another());
+            R2dbcFencingGuard routed = R2dbcFencingGuard.create(
+                    new ConnectionFactory() {
+                        @Override
+                        public Mono<Connection> create() {
+                            return Mono.deferContextual(context ->
+                                    Mono.<Connection>fromDirect((context.hasKey("target") ? pool : other).create()));
+                        }
+
+                        @Override
+                        public ConnectionFactoryMetadata getMetadata() {
+                            return pool.getMetadata();
+                        }
+                    },
+                    PATIENT);
+
+            routed.withLock(
+                            locks,
+                            request(0),
+                            lease -> writeUnderSecondLock(routed).contextWrite(Context.of("target", true)))
+                    .block(PATIENCE);
+
+            assertThat(written()).isOne();
+        }
+
+        private <T> Mono<T> underFirstLock(Mono<T> work) {
+            return guard.withLock(locks, request(0), lease -> work);
+        }
+
+        private Mono<String> writeUnderSecondLock(R2dbcFencingGuard through) {
+            return through.lockAndWrite(locks, request(1), this::write);
+        }
+
+        Mono<String> write(Connection connection) {
+            return insert(on(connection));
+        }
+
+        static ConnectionFactory sessions(GuardDatabase of) {
+            return of.sessions(of.host(), of.port(), Map.of());
+        }
+
+        static Transaction on(Connection connection) {
+            return sql -> Flux.defer(() -> connection.createStatement(sql).execute())
+                    .concatMap(result -> result.map((row, columns) ->
+                            String.valueOf(row.get(columns.getColumnMetadatas().size() - 1))))
+                    .singleOrEmpty();
+        }
+    }
+}
