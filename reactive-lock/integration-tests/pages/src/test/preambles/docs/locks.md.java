@@ -1,15 +1,18 @@
 import io.r2dbc.spi.Connection;
+import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.*;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.fencing.r2dbc.tools.Once;
 import io.reactivelock.recipes.MultiLock;
 import io.reactivelock.recipes.ReadWriteLock;
 import io.reactivelock.redis.RedisLockBackend;
 import java.time.Duration;
-import java.util.function.Function;
+import java.util.List;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 abstract class Preamble {
+    ConnectionFactory pool;
     LockClient locks;
     LockRequest request;
     Orders repository;
@@ -19,7 +22,7 @@ abstract class Preamble {
 
     abstract Order blockingWork();
 
-    abstract Mono<Void> inTransaction(Function<Connection, Mono<Void>> work);
+    abstract Mono<Void> credit(Connection connection);
 
     abstract Mono<Void> debit(Connection connection);
 
