@@ -1,12 +1,14 @@
 # shellcheck shell=bash
 # Shared by .ci/run and .ci/nightly. A step that fails is noted, and the summary repeats the note at the end.
 since=$(date -u +%FT%TZ)
+reports=.
 problems=()
 trap 'problems+=("to finish: the run was interrupted, and the counts are incomplete"); finish' INT TERM
 
-# summary COMMAND [ARGUMENT...], with the classes in $summary_classes
+# summary COMMAND [ARGUMENT...], of the reports below $reports, with the classes in $summary_classes
 summary() {
-  "${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp "${summary_classes:?}" io.reactivelock.summary.Main "$1" . "$since" "${@:2}"
+  "${JAVA_HOME:+$JAVA_HOME/bin/}java" -cp "${summary_classes:?}" io.reactivelock.summary.Main "$1" "$reports" "$since" \
+    "${@:2}"
 }
 
 # Exports the executables of the servers: use_servers [SERVER...]

@@ -13,6 +13,59 @@ concurrency:
   group: ${{ github.workflow }}
 
 jobs:
+  parts:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      names: ${{ steps.list.outputs.names }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - id: list
+        run: .ci/nightly --parts | jq --raw-input --null-input --raw-output '"names=\([inputs])"' >> "$GITHUB_OUTPUT"
+        shell: bash
+
+  tests:
+    name: nightly tests in their long forms, ${{ matrix.part }}
+    needs: parts
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.names) }}
+    steps:
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+          fetch-depth: 0 # the released commits
+      - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
+        with:
+          distribution: temurin
+          java-version: '17'
+          cache: maven
+      # this part ends with docs/site/build
+      - if: matrix.part == 'release'
+        uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
+        with:
+          node-version: '20'
+          cache: npm
+          cache-dependency-path: docs/site/package-lock.json
+      - run: REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6) .ci/fetch >> "$GITHUB_ENV"
+      # the runner's image has Chrome and its driver; a missing driver fails here, and skips no test
+      - run: test -x "$CHROMEWEBDRIVER/chromedriver"
+      - run: echo "REACTIVELOCK_CHROMEDRIVER_EXECUTABLE=$CHROMEWEBDRIVER/chromedriver" >> "$GITHUB_ENV"
+      - run: .ci/nightly --part ${{ matrix.part }} --batch-mode -Dreactivelock.long=true
+      - if: always()
+        uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
+        with:
+          name: nightly tests, ${{ matrix.part }}
+          path: |
+            **/surefire-reports/
+            !target/**
+          retention-days: 30
+
   proof:
     name: ${{ matrix.name }}
     runs-on: ubuntu-24.04
@@ -21,10 +74,6 @@ jobs:
       fail-fast: false
       matrix:
         include:
-          - name: nightly tests in their long forms, and the site
-            minutes: 240
-            run: .ci/nightly --batch-mode -Dreactivelock.long=true
-            keep: '**/surefire-reports/'
           - name: seeded bugs
             minutes: 60
             run: set -o pipefail; benchmarks/mutations/run | tee seeded-bugs.log
@@ -126,13 +175,6 @@ jobs:
           distribution: temurin
           java-version: '17'
           cache: maven
-      # .ci/nightly ends with docs/site/build
-      - if: contains(matrix.run, '.ci/nightly')
-        uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: '20'
-          cache: npm
-          cache-dependency-path: docs/site/package-lock.json
       # .ci/mariadb checks Debian's signatures when it fetches a version
       - if: contains(matrix.run, 'MariaDB')
         run: sudo apt-get update && sudo apt-get install --yes debian-archive-keyring
