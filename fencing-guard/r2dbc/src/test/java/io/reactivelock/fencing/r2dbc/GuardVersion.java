@@ -16,6 +16,7 @@ enum GuardVersion {
     SIXTH("/released/fencing_guard-1409573e.sql"),
     SEVENTH("/released/fencing_guard-ed47761a.sql"),
     EIGHTH("/released/fencing_guard-79076176.sql"),
+    NINTH("/released/fencing_guard-3f4ea31e.sql"),
     CURRENT("/io/reactivelock/fencing/postgresql/fencing_guard.sql");
 
     private final String resource;

@@ -69,6 +69,8 @@ class ReleasedSchemaTest {
         "EIGHTH, CURRENT EIGHTH",
         "CURRENT, EIGHTH",
         "EIGHTH, EIGHTH",
+        "NINTH, CURRENT NINTH",
+        "NINTH, NINTH",
         "CURRENT, SECOND",
         "CURRENT, FIRST",
         "FIRST, CURRENT FIRST",
@@ -106,7 +108,8 @@ class ReleasedSchemaTest {
                 "FIFTH CURRENT",
                 "CURRENT SIXTH",
                 "CURRENT SEVENTH",
-                "CURRENT EIGHTH"
+                "CURRENT EIGHTH",
+                "CURRENT NINTH"
             })
     void releasedInstancesWorkAfterTheUpgrade(String starts) {
         createWithEnforcedTable(GuardVersion.FIRST);

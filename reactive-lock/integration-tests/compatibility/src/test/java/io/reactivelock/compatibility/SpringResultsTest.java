@@ -35,7 +35,9 @@ class SpringResultsTest {
                 arguments(Release.ED47761A, "ReactiveShop"),
                 arguments(Release.ED47761A, "BlockingShop"),
                 arguments(Release.MAIN_79076176, "ReactiveShop"),
-                arguments(Release.MAIN_79076176, "BlockingShop"));
+                arguments(Release.MAIN_79076176, "BlockingShop"),
+                arguments(Release.MAIN_3F4EA31E, "ReactiveShop"),
+                arguments(Release.MAIN_3F4EA31E, "BlockingShop"));
     }
 
     @ParameterizedTest(name = "{1} of {0}")

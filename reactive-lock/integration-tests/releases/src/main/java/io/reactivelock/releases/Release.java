@@ -25,7 +25,10 @@ public enum Release {
     MAIN_3ACA48CD("3aca48cdf656325a47e09a93ef399316cba1783b", Release.WITHOUT_RLOCK),
     MAIN_1409573E("1409573eb70e7b19487ab30c959f932b6d567f1e", Release.WITHOUT_RLOCK),
     ED47761A("ed47761ab0814c54cd7216e32364d4627c38e21b", Release.WITHOUT_RLOCK),
-    MAIN_79076176("79076176bfc0a697cd63108b7316016d8f488ed8", Release.WITHOUT_RLOCK);
+    MAIN_79076176("79076176bfc0a697cd63108b7316016d8f488ed8", Release.WITHOUT_RLOCK),
+    MAIN_3F4EA31E(
+            "3f4ea31e0821ff747bd5808b2933a1278ad9cc14",
+            "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/demo,!reactive-lock/command");
 
     private static final String WITHOUT_EXAMPLES =
             "--projects=!vertx-adapter/example,!reactive-lock/spring-boot/example";

@@ -43,6 +43,10 @@ record ApplicationBuild(Class<? extends Application> type, String main, JavaProg
             sources.addAll(sources(main, "DailyJob"));
             classPath.addAll(release.classPath("reactive-lock-recipes"));
         }
+        if (release.compareTo(Release.MAIN_3F4EA31E) >= 0) {
+            main = "MonitoredMain";
+            sources.addAll(sources(main, "MonitoredJobs"));
+        }
         // The modules leave the choice of DynamoDB's HTTP client and of the MySQL clients to the application.
         JavaProgram.currentClassPath().stream()
                 .filter(jar ->

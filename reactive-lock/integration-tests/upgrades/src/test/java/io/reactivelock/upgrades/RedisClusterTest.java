@@ -42,7 +42,8 @@ class RedisClusterTest {
             Release.MAIN_3ACA48CD,
             Release.MAIN_1409573E,
             Release.ED47761A,
-            Release.MAIN_79076176);
+            Release.MAIN_79076176,
+            Release.MAIN_3F4EA31E);
 
     private static final String[] ARTIFACTS = {"reactive-lock-redis", "fencing-guard-redis"};
 

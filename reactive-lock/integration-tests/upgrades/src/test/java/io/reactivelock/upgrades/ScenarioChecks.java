@@ -18,6 +18,7 @@ import io.reactivelock.spi.LockNotes;
 import io.reactivelock.upgrades.application.Application;
 import io.reactivelock.upgrades.application.DailyJob;
 import io.reactivelock.upgrades.application.GuardedApplication;
+import io.reactivelock.upgrades.application.MonitoredJobs;
 import io.reactivelock.upgrades.application.Scenario;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -43,6 +44,27 @@ final class ScenarioChecks {
         DailyJob.catchUp(today, next.plusSeconds(3600));
 
         assertThat(await(recorded)).isEqualTo(next);
+    }
+
+    /** Today's observer learns when one job has succeeded, and that the other one has yet to run. */
+    static void jobSuccesses(Application today) {
+        LockNote success = await(MonitoredJobs.note(today, MonitoredJobs.SUCCEEDED));
+        LockNote waiting = await(MonitoredJobs.note(today, MonitoredJobs.WAITING));
+        assertThat(success.token()).isEqualTo(DailyJob.PERIOD.toEpochMilli());
+        assertThat(waiting.token()).isOne();
+
+        MonitoredJobs.observe(today, MonitoredJobs.SUCCEEDED, job -> {
+            assertThat(job.lastSuccess()).contains(success.since());
+            assertThat(job.due()).contains(nextMidnight(success.since()));
+        });
+        MonitoredJobs.observe(today, MonitoredJobs.WAITING, job -> {
+            assertThat(job.lastSuccess()).isEmpty();
+            assertThat(job.due()).contains(nextMidnight(waiting.since()));
+        });
+    }
+
+    private static Instant nextMidnight(Instant time) {
+        return time.truncatedTo(ChronoUnit.DAYS).plus(Scenario.DAY);
     }
 
     static void locks(Application today) {

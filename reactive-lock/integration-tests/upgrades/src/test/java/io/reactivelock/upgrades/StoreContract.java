@@ -81,6 +81,7 @@ abstract class StoreContract<A extends Application> {
             case "operator-notes" -> OperatorChecks.notes(today);
             case "revocation" -> OperatorChecks.revocation(today);
             case "job-periods" -> ScenarioChecks.jobPeriods(today);
+            case "job-successes" -> ScenarioChecks.jobSuccesses(today);
             default -> throw new IllegalArgumentException("No check for the part '" + part + "'");
         }
     }

@@ -4,6 +4,7 @@ import static io.reactivelock.upgrades.application.Scenario.await;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.LockObserver;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.JobRun;
 import io.reactivelock.recipes.LockedJob;
@@ -25,24 +26,38 @@ public final class DailyJob {
     private DailyJob() {}
 
     static void record(Application application) {
+        runOnce(application, NAME);
+        Scenario.report("job-periods");
+    }
+
+    static void runOnce(Application application, String name) {
         StoppedClock clock = new StoppedClock(PERIOD.minusMillis(10));
-        LockedJob job = job(application, clock, "released");
+        LockedJob job = job(application, name, clock, LockObserver.NONE, "released");
         Disposable schedule = job.every(Scenario.DAY, lease -> Mono.empty()).subscribe();
         clock.time = PERIOD;
         awaitRun(job, "released", schedule);
-        Scenario.report("job-periods");
+    }
+
+    /** Schedules a job whose next run is 23 hours away. */
+    static Disposable schedule(Application application, String name, LockObserver observer) {
+        return job(application, name, new StoppedClock(PERIOD.plusSeconds(3600)), observer, "idle")
+                .every(Scenario.DAY, lease -> Mono.empty())
+                .subscribe();
     }
 
     /** Waits until the job has caught up at that time, which it does only if it finds an earlier period's record. */
     public static void catchUp(Application application, Instant time) {
-        LockedJob job = job(application, new StoppedClock(time), "today").catchUp();
+        LockedJob job = job(application, NAME, new StoppedClock(time), LockObserver.NONE, "today")
+                .catchUp();
         awaitRun(job, "today", job.every(Scenario.DAY, lease -> Mono.empty()).subscribe());
     }
 
-    private static LockedJob job(Application application, Scheduler clock, String instance) {
+    private static LockedJob job(
+            Application application, String name, Scheduler clock, LockObserver observer, String instance) {
         LockClient locks = LockClient.create(
-                application.backend(), LockClientOptions.defaults().scheduler(clock));
-        LockRequest request = LockRequest.of(NAME)
+                application.backend(),
+                LockClientOptions.defaults().scheduler(clock).observer(observer));
+        LockRequest request = LockRequest.of(name)
                 .leaseTime(application.leaseTime())
                 .waitTime(Scenario.PATIENCE)
                 .holdAtLeast(Duration.ofMillis(1));
@@ -51,12 +66,16 @@ public final class DailyJob {
 
     private static void awaitRun(LockedJob job, String instance, Disposable schedule) {
         try {
-            await(job.lastRun()
-                    .filter(run -> run.instance().equals(instance) && run.outcome() == JobRun.Outcome.SUCCEEDED)
-                    .repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(10))));
+            poll(job.lastRun()
+                    .filter(run -> run.instance().equals(instance) && run.outcome() == JobRun.Outcome.SUCCEEDED));
         } finally {
             schedule.dispose();
         }
+    }
+
+    /** Repeats a query until it has a result. */
+    static <T> T poll(Mono<T> query) {
+        return await(query.repeatWhenEmpty(attempts -> attempts.delayElements(Duration.ofMillis(10))));
     }
 
     /** Has real timers and a real monotonic clock, but a wall clock that stands still. */

@@ -5,11 +5,13 @@ public final class ScheduledMain {
     private ScheduledMain() {}
 
     public static void main(String[] arguments) {
-        Main.run(arguments, application -> {
-            OperatedMain.record(application);
-            if (application.backend().notes().isPresent()) {
-                DailyJob.record(application);
-            }
-        });
+        Main.run(arguments, ScheduledMain::record);
+    }
+
+    static void record(Application application) {
+        OperatedMain.record(application);
+        if (application.backend().notes().isPresent()) {
+            DailyJob.record(application);
+        }
     }
 }

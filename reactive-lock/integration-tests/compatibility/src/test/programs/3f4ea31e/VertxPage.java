@@ -1,0 +1,2 @@
+// include docs/vertx.md:29
+// prints Sold: 1
