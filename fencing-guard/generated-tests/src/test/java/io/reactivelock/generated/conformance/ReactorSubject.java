@@ -52,7 +52,7 @@ final class ReactorSubject implements Subject {
     private Mono<Void> inOneCall(Write write, List<LockRequest> requests) {
         return requests.size() == 1
                 ? guard.lockAndWrite(locks, requests.get(0), connection -> work(write, connection))
-                : nested(write, requests);
+                : guard.lockAllAndWrite(locks, requests, connection -> work(write, connection));
     }
 
     private Mono<Void> nested(Write write, List<LockRequest> requests) {

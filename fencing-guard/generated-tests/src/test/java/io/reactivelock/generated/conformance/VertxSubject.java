@@ -69,7 +69,7 @@ final class VertxSubject implements Subject {
     private Future<Void> inOneCall(Write write, List<LockRequest> requests, VertxLockClient client) {
         return requests.size() == 1
                 ? guard.lockAndWrite(client, requests.get(0), connection -> work(write, connection, client))
-                : nested(write, requests, client);
+                : guard.lockAllAndWrite(client, requests, connection -> work(write, connection, client));
     }
 
     private Future<Void> nested(Write write, List<LockRequest> requests, VertxLockClient client) {

@@ -14,6 +14,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.ResourceLock;
@@ -129,6 +130,41 @@ public interface FencingScenarios {
             assertThat(unused.fence()).isZero();
             assertThat(account.fence()).isPositive();
         }
+    }
+
+    @Scenario(Guarantee.OUTER_LOCK)
+    default void takeoverOfEitherLockLosesNoUpdate() throws SQLException { // E23
+        for (int takenOver = 0; takenOver < 2; takenOver++) {
+            List<Account> accounts = List.of(scene().knownAccount(), scene().knownAccount());
+            Account account = accounts.get(takenOver);
+            if (takenOver == 0 && scene().has(Difference.EXPLICIT_TOKENS)) {
+                assertThatThrownBy(() -> assertTakeoverLosesNoUpdate(Mode.FENCED, accounts, account))
+                        .isInstanceOf(AssertionError.class);
+                assertThat(account.balance()).isOne();
+            } else {
+                assertTakeoverLosesNoUpdate(Mode.FENCED, accounts, account);
+            }
+        }
+    }
+
+    /** The server terminates the outer transaction, as it does for a paused holder. The client has not noticed yet. */
+    @Scenario(Guarantee.OUTER_LOCK)
+    default void callForAnotherLockStoresNothingInsideStaleWork() throws SQLException { // E23
+        Account outer = scene().knownAccount();
+        Account inner = scene().knownAccount();
+        Bank bank = scene().fixture.bank;
+        AtomicLong session = new AtomicLong();
+        Step findSession = work -> work.query(bank.sessionQuery(), session::set);
+        Pause pause = scene().pause();
+        Call holder = scene().callUntil(pause, locked(outer, findSession, pause, call(locked(inner, inner.deposit()))));
+
+        bank.terminate(session.get());
+        outer.takeOver();
+        pause.resume();
+
+        holder.failure();
+        boolean isUnchecked = scene().has(Difference.UNCOMMITTED_ADVANCE) || scene().has(Difference.EXPLICIT_TOKENS);
+        assertThat(inner.balance()).isEqualTo(isUnchecked ? 1 : 0);
     }
 
     @Scenario(Guarantee.FRESH_READ)

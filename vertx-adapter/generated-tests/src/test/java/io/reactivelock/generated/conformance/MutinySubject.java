@@ -61,7 +61,7 @@ final class MutinySubject implements Subject {
     private Uni<Void> inOneCall(Write write, List<LockRequest> requests) {
         return requests.size() == 1
                 ? guard.lockAndWrite(locks, requests.get(0), connection -> work(write, connection))
-                : nested(write, requests);
+                : guard.lockAllAndWrite(locks, requests, connection -> work(write, connection));
     }
 
     private Uni<Void> nested(Write write, List<LockRequest> requests) {
