@@ -77,13 +77,9 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
 
     /** Finds an annotation of the method or else of its class. It takes a name, because the type may be missing. */
     Optional<Annotation> annotation(String type) {
-        return annotations()
+        return Stream.of(source.getAnnotations(), source.getDeclaringClass().getAnnotations())
+                .flatMap(Stream::of)
                 .filter(annotation -> annotation.annotationType().getName().equals(type))
                 .findFirst();
-    }
-
-    Stream<Annotation> annotations() {
-        return Stream.of(source.getAnnotations(), source.getDeclaringClass().getAnnotations())
-                .flatMap(Stream::of);
     }
 }

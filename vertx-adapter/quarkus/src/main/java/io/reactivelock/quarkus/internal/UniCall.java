@@ -20,36 +20,42 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a method in {@code sessions.write} inside {@code guard.withLock}. Its {@code @WithTransaction} joins that write.
  *
  * @param fence null if the method is not fenced
+ * @param mayBlock whether the method stays off the event loop if its caller is
  */
 record UniCall(
         LockedMethod method,
         MutinyLockClient client,
         @Nullable Fence fence,
-        @Nullable JobMethod job) implements LockedCalls.Call {
+        @Nullable JobMethod job,
+        boolean mayBlock) implements LockedCalls.Call {
     record Fence(MutinyFencingGuard guard, FencedSessions sessions) {}
 
     static UniCall of(LockedMethod method, LockClient locks, @Nullable Fence fence, @Nullable JobMethod job) {
         LockClient used = job == null ? locks : new SingleTryLockClient(locks, false);
-        return new UniCall(method, MutinyLockClient.create(used), fence, job);
+        return new UniCall(method, MutinyLockClient.create(used), fence, job, fence == null && mayBlock(method));
     }
 
     @Override
     public Uni<Object> invoke(Object[] arguments, Callable<?> body) {
         if (fence == null) {
-            boolean staysOnWorker = Infrastructure.canCallerThreadBeBlocked() && !needsEventLoop();
-            return Uni.createFrom().deferred(() -> staysOnWorker ? runOnWorker(arguments, body) : run(arguments, body));
+            boolean isOnWorker = mayBlock && Infrastructure.canCallerThreadBeBlocked();
+            return Uni.createFrom()
+                    .deferred(() -> isOnWorker && Infrastructure.canCallerThreadBeBlocked()
+                            ? runOnWorker(arguments, body)
+                            : run(arguments, body));
         }
         return Caller.uni(Caller::sessionState).chain(state -> switch (state) {
             case NONE, TRANSACTION -> run(arguments, body);
             // The transaction of a test can never commit, so it needs no fence.
             case ROLLBACK_ONLY ->
-                (LaunchMode.current() == LaunchMode.TEST ? new UniCall(method, client, null, job) : this)
+                (LaunchMode.current() == LaunchMode.TEST ? new UniCall(method, client, null, job, false) : this)
                         .run(arguments, body);
             case OPEN ->
                 throw new IllegalStateException(
@@ -57,10 +63,13 @@ record UniCall(
         });
     }
 
-    /** Panache's annotations open a session of Hibernate Reactive. */
-    private boolean needsEventLoop() {
-        return method.annotations()
-                .anyMatch(each -> each.annotationType().getName().startsWith("io.quarkus.hibernate.reactive."));
+    /** Hibernate Reactive needs the event loop, so with it, a method must declare that it blocks. */
+    private static boolean mayBlock(LockedMethod method) {
+        return !Feature.present().contains(Feature.HIBERNATE_REACTIVE)
+                || method.transactionType().isPresent()
+                || Stream.of("Blocking", "RunOnVirtualThread")
+                        .anyMatch(name -> method.annotation("io.smallrye.common.annotation." + name)
+                                .isPresent());
     }
 
     private Uni<Object> runOnWorker(Object[] arguments, Callable<?> body) {
