@@ -4,6 +4,7 @@ import static io.reactivelock.spring.shapes.TwoPools.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.shapes.TwoPools.Access;
 import io.reactivelock.spring.shapes.TwoPools.Api;
 import io.reactivelock.testservers.MySqlServer;
@@ -128,7 +129,7 @@ class ReadOnlyPoolsTest {
         promotion.run();
         assertThatThrownBy(() -> application.run(sku, false, null, sale))
                 .hasStackTraceContaining("the pool 'second' is not fenced");
-        replica.withGuard();
+        JdbcFencingGuard.create(replica.driver()).createSchema();
         application.run(sku, false, null, sale);
         assertThatThrownBy(() -> application.run(sku, false, replica, sale)).hasStackTraceContaining("is stale");
 

@@ -32,8 +32,12 @@ record Site(String host, int port, String name, String user, String password, bo
 
     /** Returns such a database on MariaDB or MySQL. */
     static Site sharedOnMySql(String key) {
-        return SHARED.computeIfAbsent(
-                "mysql " + key, first -> create(MySqlServer.shared()).withGuard());
+        return SHARED.computeIfAbsent("mysql " + key, first -> {
+            Site site = create(MySqlServer.shared());
+            MySqlDatabase root = MySqlServer.shared().root(); // with MySQL's binary log, a trigger needs SUPER
+            new Site(site.host, site.port, site.name, root.username(), root.password(), true).withGuard();
+            return site;
+        });
     }
 
     static Site create(MySqlServer server) {
