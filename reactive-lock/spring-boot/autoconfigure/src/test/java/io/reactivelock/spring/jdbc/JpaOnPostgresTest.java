@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
+import io.reactivelock.Waiting;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import jakarta.persistence.EntityManager;
@@ -50,6 +52,7 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
+import reactor.core.publisher.Mono;
 
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
@@ -266,7 +269,23 @@ class JpaOnPostgresTest extends JpaContract {
 
             int locked = bypass ? 1 : 0;
             assertThat(reads).containsExactly(locked, 0, locked, 0, locked, 0, locked, 0);
-            assertThat(output).doesNotContain("second-level cache holds");
+            assertThat(output).doesNotContain("mutable natural IDs");
+        }
+    }
+
+    static class ReactiveSales {
+        @Locked(name = "a", fenced = Locked.Fencing.FALSE)
+        public Mono<Void> sell() {
+            return Mono.empty();
+        }
+    }
+
+    @Test
+    void warnsThatAReactiveMethodCannotBypassTheCache(CapturedOutput output) {
+        try (ConfigurableApplicationContext context = application(newDatabase(), ReactiveSales.class)
+                .run("--reactive-lock.initialize-schema=always", "--cache=ALL")) {
+            context.getBean(ReactiveSales.class).sell().block(PATIENCE);
+            Waiting.waitUntil(() -> output.getAll().contains("ReactiveSales.sell can read an outdated copy"));
         }
     }
 }

@@ -138,17 +138,20 @@ public final class LockedMethodInterceptor implements LockUse.Methods, SmartInit
             hasFenced = true;
         }
         BeanFactoryResolver resolver = new BeanFactoryResolver(beans);
+        CacheBypass caches = beans.getBeanProvider(CacheBypass.class).getIfUnique();
         if (BlockingReturnType.isBlocking(method)) {
             var locks = parseLocks(method, annotations, (each, client) -> BlockingLockExecutor.of(each, beans));
             FenceUsageTracker tracker = verifier.verifyLocked(method, targetClass, annotations);
             PeriodicJob job = registerJob(method, targetClass, annotations, locks.get(0));
-            CacheBypass caches = beans.getBeanProvider(CacheBypass.class).getIfUnique();
             return new BlockingLockedMethod(
                     BlockingReturnType.of(method), locks, resolver, tracker, job, blockingPolicy, caches);
         }
         var locks = parseLocks(method, annotations, (each, client) -> ReactiveLockExecutor.of(each, client, beans));
         FenceUsageTracker tracker = verifier.verifyLocked(method, targetClass, annotations);
         PeriodicJob job = registerJob(method, targetClass, annotations, locks.get(0));
+        if (caches != null) {
+            caches.warnOfReactiveMethod(method);
+        }
         return new ReactiveLockedMethod(ReactiveReturnType.of(method), locks, resolver, tracker, job, reactivePolicy);
     }
 

@@ -5,11 +5,17 @@ import io.reactivelock.spring.Locked;
 import jakarta.persistence.CacheRetrieveMode;
 import jakarta.persistence.EntityManager;
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.hibernate.CacheMode;
 import org.hibernate.boot.spi.SessionFactoryOptions;
+import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
@@ -20,7 +26,9 @@ import org.springframework.transaction.TransactionExecutionListener;
 import org.springframework.transaction.support.AbstractPlatformTransactionManager;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
+import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
+import reactor.core.scheduler.Schedulers;
 import reactor.util.Loggers;
 
 /**
@@ -37,6 +45,9 @@ public final class CacheBypass implements BeanPostProcessor {
     /** Hibernate's {@code find} ignores the session's cache mode, but not this property. */
     private static final String RETRIEVE_MODE = "jakarta.persistence.cache.retrieveMode";
 
+    private final List<AbstractEntityManagerFactoryBean> factories = new CopyOnWriteArrayList<>();
+    private final AtomicBoolean hasWarned = new AtomicBoolean();
+
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
         if (bean instanceof AbstractEntityManagerFactoryBean factory) {
@@ -45,6 +56,43 @@ public final class CacheBypass implements BeanPostProcessor {
             manager.addListener(new Transactions());
         }
         return bean;
+    }
+
+    @Override
+    public Object postProcessAfterInitialization(Object bean, String name) {
+        if (bean instanceof AbstractEntityManagerFactoryBean factory) {
+            factories.add(factory);
+        }
+        return bean;
+    }
+
+    /**
+     * Warns once if entities are cached, because a reactive method's leases are not on the thread that calls JPA. It
+     * inspects the factories in the background, where they may still be starting.
+     */
+    public void warnOfReactiveMethod(Method method) {
+        if (!factories.isEmpty() && !hasWarned.getAndSet(true)) {
+            factories.forEach(factory -> Schedulers.boundedElastic().schedule(() -> warnIfCached(factory, method)));
+        }
+    }
+
+    private static void warnIfCached(AbstractEntityManagerFactoryBean factory, Method method) {
+        Set<String> cached = new TreeSet<>();
+        if (factory.getNativeEntityManagerFactory() instanceof SessionFactoryImplementor hibernate) {
+            hibernate.getMappingMetamodel().forEachEntityDescriptor(entity -> {
+                if (entity.canReadFromCache() && entity.isMutable()) {
+                    cached.add(entity.getEntityName());
+                }
+            });
+        }
+        if (!cached.isEmpty()) {
+            Loggers.getLogger(Locked.class)
+                    .warn(
+                            "Hibernate's second-level cache holds the entities {}. A reactive locked method such as {}"
+                                    + " can read an outdated copy of them. Use JPA only in blocking locked methods",
+                            cached,
+                            ClassUtils.getQualifiedMethodName(method));
+        }
     }
 
     @SuppressWarnings("unchecked") // the type of the setter's parameter
@@ -89,8 +137,10 @@ public final class CacheBypass implements BeanPostProcessor {
     }
 
     private static Runnable bypass(SessionImplementor session) {
-        Object property = session.getProperties().getOrDefault(RETRIEVE_MODE, CacheRetrieveMode.USE);
         CacheMode mode = session.getCacheMode();
+        CacheRetrieveMode property = session.getProperties().get(RETRIEVE_MODE) instanceof CacheRetrieveMode own
+                ? own
+                : mode.getJpaRetrieveMode();
         session.setProperty(RETRIEVE_MODE, CacheRetrieveMode.BYPASS);
         return () -> {
             if (session.isOpen()) {
