@@ -7,6 +7,8 @@ import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Startup;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
+import jakarta.transaction.Transactional.TxType;
+import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
@@ -49,20 +51,29 @@ class CacheWarnings {
         if (!naturalIds.isEmpty()) {
             LOG.warn(AnnotatedLocks.naturalIdWarning(naturalIds));
         }
-        usage.methods().stream()
+        List<String> exposed = usage.methods().stream()
                 .map(method -> LockedMethod.of(method, settings.defaults))
-                .filter(method -> !cached.isEmpty() && opensOwnSession(method))
-                .forEach(method -> LOG.warn(
-                        "{} returns a Uni and is not fenced, so it can read an outdated copy of {} from the"
-                                + " second-level cache. Fence it, or do not cache the entities that it updates",
-                        method.name(),
-                        cached));
+                .filter(CacheWarnings::canReadCache)
+                .map(LockedMethod::name)
+                .toList();
+        if (!cached.isEmpty() && !exposed.isEmpty()) {
+            LOG.warn(
+                    "The locked methods {} can read an outdated copy of {} from the second-level cache. Load the"
+                            + " entities that they update in a blocking transaction, or in a fenced Uni",
+                    exposed,
+                    cached);
+        }
     }
 
-    private static boolean opensOwnSession(LockedMethod method) {
-        return LockedMethod.isReactive(method.source())
-                && !method.locked().fenced()
-                && (method.transactionType().isPresent()
-                        || method.annotation(MethodValidator.WITH_TRANSACTION).isPresent());
+    /** An unfenced Uni opens its own session. Outside a transaction, a blocking method uses that of the request. */
+    private static boolean canReadCache(LockedMethod method) {
+        TxType type = method.transactionType().orElse(null);
+        if (LockedMethod.isReactive(method.source())) {
+            return !method.locked().fenced()
+                    && (type != null
+                            || method.annotation(MethodValidator.WITH_TRANSACTION)
+                                    .isPresent());
+        }
+        return type != TxType.REQUIRED && type != TxType.REQUIRES_NEW && type != TxType.MANDATORY;
     }
 }

@@ -133,6 +133,10 @@ public final class LockedExtension implements BuildCompatibleExtension {
             messages.warn("With this version of Quarkus, @Locked cannot bypass Hibernate's second-level cache; do not"
                     + " cache the entities that locked code updates");
         }
+        if (injected.contains("org.hibernate.reactive.mutiny.Mutiny$StatelessSession") && !lockedClasses.isEmpty()) {
+            messages.warn("An injected Mutiny.StatelessSession does not join the transaction of a fenced method, so its"
+                    + " writes commit separately and without a check; use Mutiny.Session under @Locked");
+        }
         injected.removeAll(provided);
         injected.removeIf(name -> !name.startsWith("io.reactivelock."));
         components
