@@ -120,7 +120,7 @@ public final class JobTrigger {
                     synchronized (this) {
                         claiming = lease;
                     }
-                    window.onLockGranted();
+                    window.onClaimStarted();
                     return job.recordsPeriods() ? claimByRecord(lease, preparation) : claimByHold(lease);
                 })
                 .flatMap(isClaimed ->

@@ -16,7 +16,7 @@ import reactor.util.retry.Retry;
 
 /**
  * The time in which one trigger retries after failures. It ends early with the period, or at shutdown. It starts again
- * when the store has answered, and a new outage could use up the rest: at the first grant, and if a reply is lost after
+ * when the store has answered, and a new outage could use up the rest: at the first claim, and if a reply is lost after
  * an attempt has found the lock held. (I14)
  */
 final class RetryWindow {
@@ -30,7 +30,7 @@ final class RetryWindow {
     private volatile long startedNanos;
     private volatile long usedNanos;
     private volatile @Nullable Throwable failure;
-    private volatile boolean wasEverGranted;
+    private volatile boolean hasStartedClaim;
     private volatile boolean wasJustHeld;
 
     RetryWindow(ScheduledJob job, long period) {
@@ -48,7 +48,7 @@ final class RetryWindow {
      */
     private static Duration length(ScheduledJob job) {
         LockRequest request = job.request;
-        if (reliesOnHold(job)) {
+        if (isAnnotatedWithHoldAtLeast(job)) {
             return request.holdAtLeast().orElseThrow().dividedBy(2);
         }
         if (job.fallbackHold != null && !job.recordsPeriods()) {
@@ -59,14 +59,17 @@ final class RetryWindow {
     }
 
     /** Other instances may still have an annotation with only {@code holdAtLeast}, which writes no note. */
-    private static boolean reliesOnHold(ScheduledJob job) {
+    private static boolean isAnnotatedWithHoldAtLeast(ScheduledJob job) {
         return job.fallbackHold == null && job.request.holdAtLeast().isPresent();
     }
 
-    /** The wait for a lost grant may have left too little time to record the period. */
-    void onLockGranted() {
-        if (!wasEverGranted) {
-            wasEverGranted = true;
+    /**
+     * Restarts the window at the first claim, which follows the grant and any advance. The wait for a lost grant may have
+     * left too little time to record the period.
+     */
+    void onClaimStarted() {
+        if (!hasStartedClaim) {
+            hasStartedClaim = true;
             restart();
         }
         wasJustHeld = false;
@@ -113,7 +116,7 @@ final class RetryWindow {
     }
 
     private void restart() {
-        if (!reliesOnHold(job)) {
+        if (!isAnnotatedWithHoldAtLeast(job)) {
             startedNanos = nanos();
         }
     }
@@ -124,7 +127,7 @@ final class RetryWindow {
 
     /** Continues with the time that was left at {@link #suspend}, unless a minimum hold elsewhere limits it. */
     void resume() {
-        if (!reliesOnHold(job)) {
+        if (!isAnnotatedWithHoldAtLeast(job)) {
             startedNanos = nanos() - usedNanos;
         }
         Throwable last = failure;

@@ -1,6 +1,6 @@
 /**
  * Scheduled jobs, as {@code LockedJob} and the annotations of Spring and Quarkus share them. This package is not API: it
- * changes without notice.
+ * changes without notice. Tags in comments, such as I14, name rules of {@code docs/spec.md}.
  *
  * <h2>Classes</h2>
  *
@@ -28,6 +28,10 @@
  * has the lock, it keeps it, and repeats only the failed read or write of the record. It counts as missed if the time
  * runs out, the next period is about to begin, or the application shuts down. Between attempts, Spring's blocking jobs
  * return their thread to the scheduler ({@code JobRetries}), whereas those of Quarkus keep their worker thread.
+ *
+ * <p>If an annotation sets {@code holdAtLeast}, half of that time replaces the 70 seconds, because an instance that
+ * records no periods may have run the job and left only its hold. {@code RetryWindow.length} also has the limit for a
+ * {@code LockedJob} that cannot record its periods.
  *
  * <h2>An outage of the database</h2>
  *
