@@ -7,7 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
+import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -24,6 +29,7 @@ import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests {@code reactive-lock.fencing.cleanup-age} on both drivers. (E19) */
 @ExtendWith(OutputCaptureExtension.class)
@@ -44,6 +50,13 @@ class FenceCleanupTest {
     static class Export {
         @Locked(name = "export", maxHold = "${export.hold:1m}")
         public void run() {}
+    }
+
+    static class Billing {
+        @LeaderOnly("billing")
+        public void run(Runnable work) {
+            work.run();
+        }
     }
 
     @ParameterizedTest
@@ -82,6 +95,37 @@ class FenceCleanupTest {
                 MEMORY);
 
         assertThat(foreign.number(FENCES)).isEqualTo(4);
+    }
+
+    @Test
+    void leaderRefreshesItsFenceInEachTargetOfThePrimaryRouter() {
+        Site tenant = Site.create().withGuard();
+        JdbcShop.Router router = new JdbcShop.Router(
+                JdbcShop.TENANT::get, shop.pool(Site.create().withGuard()), Map.of("b", shop.pool(tenant)));
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        LockClientOptions options = LockClientOptions.defaults().scheduler(time);
+        shop.start(
+                beans -> {
+                    JdbcShop.primary(beans, () -> router);
+                    beans.registerBean(Billing.class);
+                    beans.registerBean(
+                            LockClient.class, () -> LockClient.create(InMemoryLockBackend.create(time), options));
+                },
+                "reactive-lock.fencing.cleanup-age=16m");
+        Billing leader = shop.context().getBean(Billing.class);
+        waitUntil(() -> {
+            time.advanceTime();
+            leader.run(() -> JdbcShop.asTenant("b", shop.sale("plain", "bill")));
+            return tenant.sold("plain", "bill") > 0;
+        });
+        String advancedAt =
+                "SELECT (extract(epoch FROM advanced_at) * 1e6)::bigint FROM fencing_guard WHERE resource = 'billing'";
+        long first = tenant.number(advancedAt);
+
+        time.advanceTimeBy(Duration.ofMinutes(3));
+        leader.run(() -> {});
+
+        assertThat(tenant.number(advancedAt)).isGreaterThan(first);
     }
 
     @ParameterizedTest

@@ -159,13 +159,12 @@ public final class ElectionRegistry extends GracefulLifecycle
         });
     }
 
-    /** Returns at most one day, because an operator or another service may clean the database with its own age. */
-    private Duration cleanupAge() {
-        Duration day = Duration.ofDays(1);
-        Duration own = StrippingBindHandler.binder(beans.getBean("environment", Environment.class))
+    /** Returns null if the application has no fence cleanup, which also never runs with an age outside these limits. */
+    private @Nullable Duration cleanupAge() {
+        Duration age = StrippingBindHandler.binder(beans.getBean("environment", Environment.class))
                 .bind("reactive-lock.fencing.cleanup-age", Duration.class)
-                .orElseGet(() -> day);
-        return own.toMinutes() >= 1 && own.compareTo(day) < 0 ? own : day; // cleanup never runs with a shorter age
+                .orElseGet(() -> Duration.ZERO);
+        return age.toMinutes() >= 1 && age.toDays() <= 36_500 ? age : null;
     }
 
     /** Spring's scheduler stops at the close event, so a slow listener would keep these methods from running anywhere. */

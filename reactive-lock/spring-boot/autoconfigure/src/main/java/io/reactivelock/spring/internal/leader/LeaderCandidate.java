@@ -25,7 +25,7 @@ final class LeaderCandidate {
     private final LeaderElection election;
     private final LeaderFences fences;
     private final Scheduler clock;
-    private final Duration cleanupAge;
+    private final @Nullable Duration cleanupAge;
     private final Disposable.Swap campaign = Disposables.swap();
     private volatile long highestFence;
 
@@ -35,10 +35,14 @@ final class LeaderCandidate {
 
     /**
      * @param defaults the election's name, with the application's default settings
-     * @param cleanupAge the age at which cleanup may delete a fence
+     * @param cleanupAge the age at which cleanup may delete a fence, or null if the application has no cleanup
      */
     LeaderCandidate(
-            LockRequest defaults, LeaderElection election, LeaderFences fences, Scheduler clock, Duration cleanupAge) {
+            LockRequest defaults,
+            LeaderElection election,
+            LeaderFences fences,
+            Scheduler clock,
+            @Nullable Duration cleanupAge) {
         this.election = election;
         this.defaults = defaults;
         this.fences = fences;

@@ -8,11 +8,15 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.internal.aop.GuardResolver;
+import io.reactivelock.spring.internal.pools.FencedPools;
+import io.reactivelock.spring.internal.pools.PoolFence;
+import io.reactivelock.spring.internal.pools.PoolState;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.springframework.beans.factory.config.ConfigurableBeanFactory;
 import org.springframework.util.ClassUtils;
+import reactor.core.Exceptions;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.Logger;
@@ -22,12 +26,20 @@ import reactor.util.Loggers;
 interface LeaderFences {
     static LeaderFences of(ConfigurableBeanFactory beans) {
         return ClassUtils.isPresent("io.reactivelock.fencing.FencingGuard", beans.getBeanClassLoader())
-                ? new Guarded(GuardResolver.resolveAll(beans))
+                ? Guarded.of(beans)
                 : new LeaderFences() {};
     }
 
     /** Advances each guard's fence to the lease's token. */
     default Mono<Void> advance(Lease lease) {
+        return Mono.empty();
+    }
+
+    /**
+     * Like {@link #advance}, but in every database that cleanup covers, including the targets of a routing pool. A
+     * failure in one database does not stop the others.
+     */
+    default Mono<Void> advanceAll(Lease lease) {
         return Mono.empty();
     }
 
@@ -51,14 +63,37 @@ interface LeaderFences {
         return false;
     }
 
-    /** All guards that the application uses, because a method can write to any of its databases. */
-    record Guarded(Flux<FencingGuard> guards) implements LeaderFences {
+    /**
+     * All guards that the application uses, because a method can write to any of its databases.
+     *
+     * @param poolGuards the guards of the primary pool or its routing targets, as far as they are fenced at the moment
+     */
+    record Guarded(Flux<FencingGuard> guards, Flux<FencingGuard> poolGuards) implements LeaderFences {
         private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
         private static final int MAX_CAUSES = 32;
+
+        static Guarded of(ConfigurableBeanFactory beans) {
+            Flux<FencingGuard> poolGuards = Mono.justOrEmpty(
+                            beans.getBeanProvider(FencedPools.class).getIfUnique())
+                    .flatMapIterable(FencedPools::all)
+                    .filter(pool -> pool.role() != PoolFence.Role.OTHER
+                            && !pool.isWrapper()
+                            && pool.state() == PoolState.FENCED)
+                    .map(PoolFence::guard);
+            return new Guarded(GuardResolver.resolveAll(beans), poolGuards);
+        }
 
         @Override
         public Mono<Void> advance(Lease lease) {
             return guards.concatMap(guard -> guard.advance(lease.name(), lease.token()))
+                    .then();
+        }
+
+        @Override
+        public Mono<Void> advanceAll(Lease lease) {
+            return Flux.concatDelayError(guards, poolGuards)
+                    .distinct()
+                    .concatMapDelayError(guard -> guard.advance(lease.name(), lease.token()))
                     .then();
         }
 
@@ -96,8 +131,9 @@ interface LeaderFences {
         }
 
         private static <T> Stream<T> causes(Throwable failure, Class<T> type) {
-            return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                    .limit(MAX_CAUSES)
+            return Exceptions.unwrapMultiple(failure).stream()
+                    .flatMap(one -> Stream.iterate(one, Objects::nonNull, Throwable::getCause)
+                            .limit(MAX_CAUSES))
                     .filter(type::isInstance)
                     .map(type::cast);
         }

@@ -32,17 +32,25 @@ final class LeaderTerm {
 
     /**
      * @param maxHold how long a single call may run before the term ends, or null for no limit
-     * @param cleanupAge the age at which cleanup may delete a fence
+     * @param cleanupAge the age at which cleanup may delete a fence, or null if the application has no cleanup
      */
-    LeaderTerm(Lease lease, LeaderFences fences, Scheduler clock, @Nullable Duration maxHold, Duration cleanupAge) {
+    LeaderTerm(
+            Lease lease,
+            LeaderFences fences,
+            Scheduler clock,
+            @Nullable Duration maxHold,
+            @Nullable Duration cleanupAge) {
         this.lease = lease;
         this.fences = fences;
         this.clock = clock;
         this.callTimeout = maxHold == null ? Mono.never() : Mono.delay(maxHold, clock);
-        Mono<Void> advance = fences.advance(lease).doOnError(this::reportIfRejected);
-        this.fencesAdvanced =
-                advance.thenReturn(true).cacheInvalidateIf(done -> false).then();
-        this.refresh = new FenceRefresh(logIfFailed(advance, "refresh its fence"), cleanupAge, clock);
+        this.fencesAdvanced = fences.advance(lease)
+                .doOnError(this::reportIfRejected)
+                .thenReturn(true)
+                .cacheInvalidateIf(done -> false)
+                .then();
+        Mono<Void> advanceAll = fences.advanceAll(lease).doOnError(this::reportIfRejected);
+        this.refresh = new FenceRefresh(logIfFailed(advanceAll, "refresh its fence"), cleanupAge, clock);
     }
 
     /** Advances the fences, and emits the first fence that rejects this term's token. Ends with the lease. */

@@ -397,6 +397,20 @@ class LeaderOnlyTest {
         assertThat(fence.advances).isEqualTo(1 + 4);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"", "30d"})
+    @DisplayName("I12: does not advance again without cleanup, or long before its age, which could fail a transaction")
+    void refreshesOnlyIfCleanupRequiresIt(String age) {
+        properties.add("reactive-lock.fencing.cleanup-age=" + age);
+        Billing leader = billing(start(Billing.class));
+        leader.work().subscribe();
+        time.advanceTimeBy(Duration.ofHours(7));
+        leader.finishWork();
+
+        assertThat(leader.token().block(PATIENCE)).isPositive();
+        assertThat(fence.advances).isOne();
+    }
+
     @Test
     void prefersToRefreshItsFenceBetweenCalls() {
         properties.add("reactive-lock.fencing.cleanup-age=8m");
@@ -414,9 +428,10 @@ class LeaderOnlyTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void runsACallAlthoughTheRefreshHangsOrFails(boolean hangs) {
+        properties.add("reactive-lock.fencing.cleanup-age=8m");
         Billing leader = billing(start(Billing.class));
         fence.database = hangs ? Mono.never() : Mono.error(new IllegalStateException("down"));
-        time.advanceTimeBy(Duration.ofHours(4));
+        time.advanceTimeBy(Duration.ofSeconds(90));
 
         CompletableFuture<Long> call = leader.token().toFuture();
         time.advanceTimeBy(Duration.ofSeconds(2));
