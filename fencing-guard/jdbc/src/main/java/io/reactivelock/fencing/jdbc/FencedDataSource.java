@@ -36,13 +36,14 @@ record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements Data
     }
 
     @Override
-    public Connection fenceWrites(Connection connection) {
-        return new FencedConnection(connection, guard.lazyDatabase(), true, null).proxy();
+    public Connection fenceWrites(Connection connection, boolean fencesCalls) {
+        return new FencedConnection(connection, guard.lazyDatabase(), new WriteDetector.Policy(fencesCalls, null))
+                .proxy();
     }
 
     @Override
     public Connection rejectWrites(Connection connection, String reason) {
-        return new FencedConnection(connection, guard.lazyDatabase(), true, reason).proxy();
+        return new FencedConnection(connection, guard.lazyDatabase(), new WriteDetector.Policy(false, reason)).proxy();
     }
 
     @Override

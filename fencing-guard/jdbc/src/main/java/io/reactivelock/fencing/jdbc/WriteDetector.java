@@ -1,33 +1,53 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.WriteFencing;
+import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
+import io.reactivelock.shared.internal.HiddenPart;
 import java.sql.SQLException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches a connection of {@link WriteFencing} for the first write of a lock holder. Until then, its leases are
  * suspended, so it behaves like the pool's own connection. The connection's lock guards each call.
- *
- * @param rejection the reason with which a write fails, or null if the write is fenced
  */
-record WriteDetector(Checkout checkout, @Nullable String rejection) {
+record WriteDetector(Checkout checkout, @Nullable Policy policy) {
+    /**
+     * @param fencesCalls see {@link WriteFencing#fenceWrites}
+     * @param rejection the reason with which a write fails, or null if the write is fenced
+     */
+    record Policy(boolean fencesCalls, @Nullable String rejection) {}
+
     /** Returns whether the next statement belongs to a lock holder that has not written on this connection. */
     boolean isWatching() {
         return !checkout.leases().suspended().isEmpty();
     }
 
-    /**
-     * Resumes the leases if a statement may write, or rejects it. A query that calls a function is fenced, but it is
-     * not rejected, because it probably only reads.
-     */
+    /** Fences or rejects a write. A call of a function or procedure may only read, so it is never rejected. */
     void before(UserStatement statement) throws SQLException {
+        if (policy == null || !statement.mayWrite()) {
+            return;
+        }
+        boolean isCertain = statement.has(StatementKind.WRITE) || statement.has(StatementKind.MAINTENANCE);
+        String rejection = policy.rejection();
         if (rejection != null) {
-            if (statement.isWrite() && !isInReadOnlyTransaction()) {
+            if (isCertain && !isInReadOnlyTransaction()) {
                 throw FencedTransaction.rejection(checkout.leases().suspended(), rejection);
             }
-        } else if (statement.isWrite() || (statement.mayWrite() && !isInReadOnlyTransaction())) {
+        } else if (isCertain) {
             checkout.leases().resume();
+        } else if (!isInReadOnlyTransaction()) {
+            beforeCall(statement, policy.fencesCalls());
+        }
+    }
+
+    /** On MySQL, a fenced query would repeat the advance, which a replica without {@code read_only} would accept. */
+    private void beforeCall(UserStatement statement, boolean fencesCalls) throws SQLException {
+        if (fencesCalls && (checkout.isPostgres() || statement.isWrite())) {
+            checkout.leases().resume();
+        } else {
+            HiddenPart.logOnce("Code under a lock calls a function or procedure through a pool for reads whose server"
+                    + " accepts writes. If that call writes, it is not fenced. Make the pool's sessions read-only");
         }
     }
 

@@ -24,7 +24,6 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.RoundTrips;
 import io.reactivelock.fencing.r2dbc.SpareDatabases;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import io.reactivelock.testservers.TcpFaults;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import jakarta.persistence.EntityManagerFactory;

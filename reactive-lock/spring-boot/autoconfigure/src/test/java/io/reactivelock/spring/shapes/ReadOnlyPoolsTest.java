@@ -62,11 +62,36 @@ class ReadOnlyPoolsTest {
         Site other = shared("other", isMySql);
         application.start(Api.JDBC, shared("main", isMySql), other, Access.FLAG);
 
-        application.run(sku, false, null, READ);
-        application.run(sku, true, null, READ);
+        application.run(sku, false, null, "SELECT round(1.5)");
+        application.run(sku, true, null, "SELECT round(1.5)");
 
         assertThat(other.number("SELECT count(*) FROM fencing_guard WHERE resource = 'item:" + sku + "'"))
                 .isZero();
+    }
+
+    @Test
+    void fencesAFunctionThatWritesThroughAFlaggedPool() {
+        Site main = Site.create().withGuard();
+        main.execute("CREATE FUNCTION sell() RETURNS void LANGUAGE sql AS $$" + Site.sale("plain", sku) + "$$");
+        application.start(Api.JDBC, main, main, Access.FLAG);
+
+        assertThatThrownBy(() -> application.run(sku, false, main, "SELECT sell()"))
+                .hasStackTraceContaining("is stale");
+
+        assertThat(main.sold("plain", sku)).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rejectsOnlyTheWritesToAnUnfencedTargetOfACustomRouter(Api api) {
+        Site bare = Site.create();
+        application.start(api, Site.shared("main"), bare, Access.ROUTED, REQUIRED);
+
+        application.run(sku, true, null, READ);
+        assertThatThrownBy(() -> application.run(sku, false, null, Site.sale("plain", sku)))
+                .hasStackTraceContaining("the pool 'second' is not fenced");
+
+        assertThat(bare.sold("plain", sku)).isZero();
     }
 
     @Test
@@ -79,7 +104,8 @@ class ReadOnlyPoolsTest {
         application.start(Api.JDBC, main, reader, Access.FLAG, REQUIRED);
         assertThat(output).contains("Not fenced: [second], because it is marked read-only");
 
-        application.run(sku, false, null, "SELECT pg_sleep(0)");
+        main.execute("CREATE PROCEDURE report() LANGUAGE sql AS 'SELECT 1'");
+        application.run(sku, false, null, "CALL report()");
         assertThatThrownBy(() -> application.run(sku, false, null, Site.sale("plain", sku)))
                 .hasStackTraceContaining("the pool 'second' is not fenced");
 

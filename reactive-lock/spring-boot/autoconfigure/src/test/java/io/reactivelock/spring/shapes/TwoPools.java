@@ -5,18 +5,23 @@ import static io.reactivelock.Waiting.PATIENCE;
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Result;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import java.sql.SQLException;
 import java.util.Objects;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.AbstractDataSource;
 import org.springframework.r2dbc.core.DatabaseClient;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
@@ -32,17 +37,20 @@ final class TwoPools implements AutoCloseable {
     private final R2dbcShop r2dbc = new R2dbcShop();
     private final Disposable.Swap secondPool = Disposables.swap();
     private @Nullable GenericApplicationContext beans;
+    private volatile boolean hasStarted;
 
     enum Api {
         JDBC,
         R2DBC
     }
 
-    /** How the second pool is made read-only. Only JDBC has a flag. */
+    /** How the second pool is set up. Only JDBC has a read-only flag. */
     enum Access {
         DEFAULT,
         FLAG,
-        SESSION
+        SESSION,
+        /** Behind a router whose targets cannot be listed. It leads to the primary database during startup. */
+        ROUTED
     }
 
     void start(Api api, Site main, Site second, Access access, String... properties) {
@@ -70,7 +78,10 @@ final class TwoPools implements AutoCloseable {
             jdbc.start(
                     common.andThen(context -> {
                         JdbcShop.primary(context, () -> jdbc.pool(main));
-                        context.registerBean("second", DataSource.class, () -> pool);
+                        context.registerBean(
+                                "second",
+                                DataSource.class,
+                                () -> access == Access.ROUTED ? new JdbcRouter(jdbc.pool(main), pool) : pool);
                     }),
                     properties);
         } else {
@@ -85,9 +96,49 @@ final class TwoPools implements AutoCloseable {
             r2dbc.start(
                     common.andThen(context -> {
                         R2dbcShop.primary(context, () -> r2dbc.pool(main));
-                        context.registerBean("second", ConnectionFactory.class, () -> pool);
+                        context.registerBean(
+                                "second",
+                                ConnectionFactory.class,
+                                () -> access == Access.ROUTED ? new R2dbcRouter(r2dbc.pool(main), pool) : pool);
                     }),
                     properties);
+        }
+        hasStarted = true;
+    }
+
+    final class JdbcRouter extends AbstractDataSource {
+        private final Supplier<DataSource> target;
+
+        JdbcRouter(DataSource first, DataSource later) {
+            target = () -> hasStarted ? later : first;
+        }
+
+        @Override
+        public java.sql.Connection getConnection() throws SQLException {
+            return target.get().getConnection();
+        }
+
+        @Override
+        public java.sql.Connection getConnection(String user, String password) throws SQLException {
+            return getConnection();
+        }
+    }
+
+    final class R2dbcRouter implements ConnectionFactory {
+        private final Supplier<ConnectionFactory> target;
+
+        R2dbcRouter(ConnectionFactory first, ConnectionFactory later) {
+            target = () -> hasStarted ? later : first;
+        }
+
+        @Override
+        public Mono<Connection> create() {
+            return Mono.defer(() -> Mono.from(target.get().create()));
+        }
+
+        @Override
+        public ConnectionFactoryMetadata getMetadata() {
+            return target.get().getMetadata();
         }
     }
 

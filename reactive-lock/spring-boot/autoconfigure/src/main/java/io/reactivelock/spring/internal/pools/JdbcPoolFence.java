@@ -18,6 +18,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -119,7 +120,7 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
         ProbeResult result;
         try {
             result = probe.run();
-            if (!leases.isEmpty() && result.state() != PoolState.FENCED) {
+            if (!leases.isEmpty() && isOneDatabase() && result.state() != PoolState.FENCED) {
                 await(pools.requirement().checkAtCheckout(name(), result));
             }
         } catch (SQLException | RuntimeException e) {
@@ -128,32 +129,39 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
             }
         }
         if (leases.isEmpty() && result.state() != PoolState.FENCED) {
-            return watchWrites(connection, result); // only lock holders cause a warning, or wait for a replica
+            return watchWrites(connection, result, false); // only lock holders cause a warning, or wait for a replica
         }
         ConnectionMode mode = modeFor(result);
         if (mode == ConnectionMode.UNFENCED) {
-            return watchWrites(connection, result);
+            return watchWrites(connection, result, false);
         }
         recordUse();
         return mode == ConnectionMode.FENCED
                 ? guard().fenced(connection)
-                : watchWrites(awaitReplica(connection, result, leases), result);
+                : watchWrites(connection, result, awaitReplica(connection, result, leases));
     }
 
-    /** Wraps an unfenced connection if a lock holder's write on it must be fenced or rejected. */
-    private Connection watchWrites(Connection connection, ProbeResult result) throws SQLException {
+    /**
+     * Wraps an unfenced connection if a lock holder's write on it must be fenced or rejected.
+     *
+     * @param hasTokens whether the connection has shown the holder's tokens, so that no fence has to advance there
+     */
+    private Connection watchWrites(Connection connection, ProbeResult result, boolean hasTokens) throws SQLException {
         PoolState state = result.state();
         if (state == PoolState.FLAGGED) {
-            return writeFencing().fenceWrites(connection);
+            return writeFencing().fenceWrites(connection, hasTokens);
         }
         if (!pools.requirement().isRequired() || result.rejectsWrites()) {
             return connection;
         }
-        if (state == PoolState.FLAGGED_UNFENCED) {
+        boolean isRoutedHolder =
+                !isOneDatabase() && !ThreadLeases.fencedBy(source).isEmpty();
+        if (state == PoolState.FLAGGED_UNFENCED
+                || (isRoutedHolder && pools.requirement().isViolatedBy(result))) {
             return writeFencing().rejectWrites(connection, PoolRequirement.violation(name(), state));
         }
         // The borrower may take a lock later. Its write then fails, unless the pool can be fenced by then.
-        return isOneDatabase() && state.mayChange() ? writeFencing().fenceWrites(connection) : connection;
+        return isOneDatabase() && state.mayChange() ? writeFencing().fenceWrites(connection, true) : connection;
     }
 
     private WriteFencing writeFencing() throws SQLException {
@@ -167,18 +175,18 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
                         .toList());
     }
 
-    private Connection awaitReplica(Connection connection, ProbeResult result, List<BoundLease> leases)
+    private boolean awaitReplica(Connection connection, ProbeResult result, List<BoundLease> leases)
             throws SQLException {
         Map<String, FencingToken> tokens = new TreeMap<>();
         leases.forEach(bound -> tokens.put(bound.lease().name(), bound.lease().token()));
         ReplicaConnection replica = new ReplicaConnection(connection, schemaProbe());
         try {
-            await(pools.awaitReplica(this, result, tokens, replica::readToken));
+            return await(pools.awaitReplica(this, result, tokens, replica::readToken))
+                    .orElseThrow();
         } catch (SQLException | RuntimeException e) {
             replica.closeInBackground();
             throw e;
         }
-        return connection;
     }
 
     /** Returns a cached result if possible. A caller without a lock probes only a pool that has never been probed. */
@@ -237,9 +245,9 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
         return new SQLException(failure.getMessage(), failure);
     }
 
-    private static void await(Mono<?> step) throws SQLException {
+    private static <T> Optional<T> await(Mono<T> step) throws SQLException {
         try {
-            BlockingCalls.awaitUninterruptibly(step);
+            return BlockingCalls.awaitUninterruptibly(step);
         } catch (FencingException e) {
             throw new SQLException(e.getMessage(), e);
         }

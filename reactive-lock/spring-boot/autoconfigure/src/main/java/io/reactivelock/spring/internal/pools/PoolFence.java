@@ -28,7 +28,8 @@ import reactor.util.Loggers;
  * </pre>
  *
  * <p>On the primary JDBC pool, a missing schema fails the lock holder instead, unless the locks are in memory. With
- * {@code fencing.required}, the last row fails it on any pool, unless the server rejects writes.
+ * {@code fencing.required}, the last row fails it on any pool, unless the server rejects writes. Behind a possible
+ * router, only its writes fail, because a target that is just read cannot be excluded on its own.
  *
  * <p>A connection can be read-only and still write: with JDBC's flag, or in a READ WRITE transaction, which Spring
  * begins on R2DBC. Its reads are those of a replica, and the subclasses fence or reject its writes.

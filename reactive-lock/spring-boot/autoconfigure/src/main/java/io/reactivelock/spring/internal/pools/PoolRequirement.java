@@ -21,14 +21,18 @@ record PoolRequirement(boolean isRequired, boolean toleratesOtherProducts) {
      * @param failure creates the exception from the problem and the fix
      */
     void check(String pool, ProbeResult found, BiFunction<String, String, RuntimeException> failure) {
+        if (isViolatedBy(found)) {
+            throw failure.apply(violation(pool, found.state()), ACTION);
+        }
+    }
+
+    boolean isViolatedBy(ProbeResult found) {
         PoolState state = found.state();
-        if (isRequired
+        return isRequired
                 && !found.rejectsWrites()
                 && !state.isHarmless()
                 && !state.isReplica()
-                && !(state == PoolState.OTHER_PRODUCT && toleratesOtherProducts)) {
-            throw failure.apply(violation(pool, state), ACTION);
-        }
+                && !(state == PoolState.OTHER_PRODUCT && toleratesOtherProducts);
     }
 
     /** Denies a lock holder an unfenced connection. Each checkout is checked, because a replica can be promoted. */

@@ -5,19 +5,36 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionMetadata;
 import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.Option;
+import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
 import io.r2dbc.spi.ValidationDepth;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.text.StatementText;
 import java.time.Duration;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
 /**
- * Keeps a read-only R2DBC session read-only, so that the server rejects a lock holder's unfenced writes. Spring would
- * override the session's mode, because it declares a transaction READ WRITE by default.
+ * Declares each transaction of an unfenced R2DBC connection READ ONLY, so that the server rejects a lock holder's
+ * writes. Spring's default is READ WRITE, which would even override a read-only session.
+ *
+ * @param rejection the reason with which an obvious write fails, or null if the session is read-only. Such a write could
+ *     otherwise run in auto-commit mode
  */
-record ReadOnlyConnection(Connection delegate) implements Connection, Wrapped<Connection> {
+record ReadOnlyConnection(Connection delegate, @Nullable String rejection) implements Connection, Wrapped<Connection> {
+    private static final Set<String> WRITE_VERBS =
+            Set.of("insert", "update", "delete", "merge", "replace", "truncate", "create", "alter", "drop");
+
+    private String requireNoWrite(String sql) {
+        if (rejection != null && WRITE_VERBS.contains(StatementText.verb(sql))) {
+            throw new FencingGuardException(FencingGuardException.Kind.PERMANENT, rejection, null);
+        }
+        return sql;
+    }
+
     @Override
     public Publisher<Void> beginTransaction(TransactionDefinition definition) {
         return delegate.beginTransaction(new TransactionDefinition() {
@@ -50,7 +67,19 @@ record ReadOnlyConnection(Connection delegate) implements Connection, Wrapped<Co
 
     @Override
     public Batch createBatch() {
-        return delegate.createBatch();
+        Batch batch = delegate.createBatch();
+        return new Batch() {
+            @Override
+            public Batch add(String sql) {
+                batch.add(requireNoWrite(sql));
+                return this;
+            }
+
+            @Override
+            public Publisher<? extends Result> execute() {
+                return batch.execute();
+            }
+        };
     }
 
     @Override
@@ -60,7 +89,7 @@ record ReadOnlyConnection(Connection delegate) implements Connection, Wrapped<Co
 
     @Override
     public Statement createStatement(String sql) {
-        return delegate.createStatement(sql);
+        return delegate.createStatement(requireNoWrite(sql));
     }
 
     @Override
