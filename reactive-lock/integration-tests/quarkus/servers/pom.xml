@@ -18,7 +18,7 @@
   <dependencies>
     <dependency>
       <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-test-servers</artifactId>
+      <artifactId>reactive-lock-conformance</artifactId>
       <version>${project.version}</version>
       <!-- The tests must run on the versions that the application gets. -->
       <exclusions>
@@ -39,6 +39,11 @@
     <dependency>
       <groupId>io.quarkus</groupId>
       <artifactId>quarkus-test-common</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>io.quarkus</groupId>
+      <artifactId>quarkus-junit</artifactId>
+      <optional>true</optional>
     </dependency>
   </dependencies>
 </project>

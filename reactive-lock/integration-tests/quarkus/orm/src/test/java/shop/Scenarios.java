@@ -39,12 +39,6 @@ public class Scenarios {
         work.run();
     }
 
-    @Locked({"item:{first}", "item:{second}"})
-    @Transactional
-    void underTwoLocks(String first, String second, Runnable work) {
-        work.run();
-    }
-
     @Locked(value = "item:{sku}", fenced = false)
     @Transactional
     void unfenced(String sku, Runnable work) {

@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
@@ -59,16 +58,6 @@ class ShopTest {
     }
 
     @Test
-    void storesEverySaleOfABurstThatExceedsThePool() {
-        var sales = IntStream.range(0, 24)
-                .mapToObj(i -> send("POST", "/sell/" + (i % 2 == 0 ? sku : other)))
-                .toList();
-
-        assertThat(sales).extracting(sale -> sale.join().statusCode()).containsOnly(200);
-        assertThat(List.of(sold(sku), sold(other))).containsExactly(12, 12);
-    }
-
-    @Test
     void rejectsAStaleHolderWith409() {
         HttpResponse<String> response = send("POST", "/scenarios/stale/" + sku).join();
 
@@ -76,17 +65,6 @@ class ShopTest {
         assertThat(response.body()).contains("urn:reactive-lock:stale", "/scenarios/stale/");
         assertThat(response.headers().firstValue("Retry-After")).isEmpty();
         assertThat(shop.sell(sku)).isEqualTo(1);
-    }
-
-    @Test
-    void aStaleHolderCommitsWithoutFencing() { // the control
-        shop.sell(sku);
-        scenarios.unfenced(sku, () -> {
-            scenarios.overtake(sku);
-            write(sku);
-        });
-
-        assertThat(sold(sku)).isEqualTo(2);
     }
 
     @Test
@@ -98,26 +76,6 @@ class ShopTest {
         assertThat(response.body()).startsWith("{\"type\":\"urn:reactive-lock:busy\"");
         assertThat(response.headers().firstValue("Content-Type").orElseThrow()).startsWith("application/problem+json");
         assertThat(response.headers().firstValue("Retry-After")).contains("2");
-    }
-
-    @Test
-    void checksEachOfTwoLocks() {
-        for (String lost : List.of(sku, other)) {
-            Runnable work = () -> {
-                write(sku);
-                scenarios.overtake(lost);
-            };
-            assertThatThrownBy(() -> scenarios.underTwoLocks(sku, other, work)).isInstanceOf(StaleTokenException.class);
-        }
-
-        assertThat(sold(sku)).isZero();
-    }
-
-    @Test
-    void nestedCallsJoinTheTransaction() {
-        scenarios.underTwoLocks(sku, other, () -> List.of(sku, other, sku).forEach(shop::sell));
-
-        assertThat(List.of(sold(sku), sold(other))).containsExactly(2, 1);
     }
 
     @Test
@@ -158,17 +116,6 @@ class ShopTest {
 
         assertThatThrownBy(() -> scenarios.inTransaction(sku, work)).isInstanceOf(StaleTokenException.class);
         assertThat(List.of(sold(sku), sold(other))).containsExactly(0, 1);
-    }
-
-    @Test
-    void rejectsAHolderThatBecomesStaleAfterItsRead() {
-        Runnable work = () -> {
-            shop.sell(sku);
-            scenarios.overtake(sku);
-        };
-
-        assertThatThrownBy(() -> scenarios.inTransaction(sku, work)).isInstanceOf(StaleTokenException.class);
-        assertThat(sold(sku)).isZero();
     }
 
     @Test

@@ -2,9 +2,6 @@ package shop;
 
 import io.quarkus.hibernate.reactive.panache.Panache;
 import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
-import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
-import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.quarkus.Locked;
 import io.smallrye.mutiny.Uni;
 import jakarta.inject.Inject;
@@ -17,9 +14,6 @@ import jakarta.ws.rs.WebApplicationException;
 public class Orders {
     @Inject
     SaleResource shop;
-
-    @Inject
-    MutinyFencingGuard guard;
 
     @POST
     @Path("pair/{first}/{second}")
@@ -38,14 +32,6 @@ public class Orders {
     }
 
     @POST
-    @Path("short-wait/{sku}")
-    @Locked(value = "item:{sku}", waitTime = "200ms")
-    @WithTransaction
-    public Uni<Integer> shortWait(String sku) {
-        return shop.sell(sku);
-    }
-
-    @POST
     @Path("unfenced/{sku}")
     @Locked(value = "item:{sku}", fenced = false)
     @WithTransaction
@@ -57,18 +43,6 @@ public class Orders {
     @WithTransaction
     Uni<Integer> sellUnfenced(String sku) {
         return Item.<Item>findById(sku).map(item -> ++item.sold);
-    }
-
-    /** Another holder takes over between two transactions under one lock. */
-    @POST
-    @Path("stale/{sku}")
-    @Locked(value = "item:{sku}", fenced = false)
-    public Uni<Integer> stale(String sku) {
-        Uni<Void> takeOver = Uni.createFrom().context(context -> {
-            MutinyLease lease = MutinyLease.current(context).orElseThrow();
-            return guard.advance(lease.name(), new FencingToken(lease.token().value() + 1, lease.token().holder()));
-        });
-        return shop.sell(sku).call(() -> takeOver).chain(() -> shop.sell(sku));
     }
 
     @POST

@@ -11,9 +11,6 @@ import io.quarkus.test.common.http.TestHTTPResource;
 import io.quarkus.test.junit.QuarkusTest;
 import io.quarkus.test.vertx.UniAsserter;
 import io.quarkus.test.vertx.RunOnVertxContext;
-import io.reactivelock.LockRequest;
-import io.reactivelock.mutiny.MutinyLease;
-import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.quarkustests.ShopServers;
 import io.smallrye.mutiny.Uni;
 import io.vertx.mutiny.sqlclient.Pool;
@@ -49,21 +46,10 @@ class ShopTest {
     Pool pool;
 
     @Inject
-    MutinyLockClient locks;
-
-    @Inject
     SaleResource shop;
 
     @Inject
     Reports reports;
-
-    @Test
-    void concurrentSalesLoseNoUpdate() {
-        add("apple");
-
-        assertThat(burst(i -> "/sell/apple")).containsOnly(200);
-        assertThat(sold("apple")).isEqualTo(BURST);
-    }
 
     @Test
     void nestedCallsUnderTwoLocksDoNotDeadlock() {
@@ -88,27 +74,6 @@ class ShopTest {
 
         assertThat(burst(i -> "/orders/unfenced/lime")).containsOnly(200);
         assertThat(sold("lime")).isEqualTo(BURST);
-    }
-
-    @Test
-    void staleHolderGets409() {
-        add("plum");
-
-        assertThat(post("/orders/stale/plum").join().statusCode()).isEqualTo(409);
-        assertThat(sold("plum")).isEqualTo(1);
-    }
-
-    @Test
-    void busyLockGives503() {
-        add("fig");
-        MutinyLease held = await(locks.acquire(LockRequest.of("item:fig").leaseTime(TIMEOUT).waitTime(TIMEOUT)));
-
-        HttpResponse<String> response = post("/orders/short-wait/fig").join();
-        await(held.release());
-
-        assertThat(response.statusCode()).isEqualTo(503);
-        assertThat(response.headers().firstValue("Retry-After")).isPresent();
-        assertThat(sold("fig")).isZero();
     }
 
     @Test

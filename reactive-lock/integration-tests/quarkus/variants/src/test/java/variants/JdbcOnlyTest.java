@@ -8,10 +8,7 @@ import io.quarkus.test.QuarkusUnitTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
-import io.reactivelock.Lease;
-import io.reactivelock.LeaseLostException;
 import io.reactivelock.blocking.HeldLock;
-import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.quarkus.Locked;
 import jakarta.annotation.Priority;
@@ -50,12 +47,6 @@ class JdbcOnlyTest {
         @Locked("ledger:{id}")
         @Transactional
         Object transaction(int id, Callable<?> work) throws Exception {
-            return work.call();
-        }
-
-        @Locked(value = "ledger:brief", maxHold = "5s")
-        @Transactional
-        Object brief(Callable<?> work) throws Exception {
             return work.call();
         }
 
@@ -126,31 +117,6 @@ class JdbcOnlyTest {
 
         assertThatThrownBy(() -> ledger.transaction(6, readOnly)).hasStackTraceContaining("read-only");
         assertThat(ledger.transaction(6, () -> HeldLock.unfenced(readOnly::call))).isEqualTo("on");
-    }
-
-    @Test
-    void commitsOnlyForTheCurrentHolder() throws Exception {
-        Callable<?> stale = () -> {
-            Lease lease = HeldLock.current().orElseThrow();
-            guard.fenceOff(lease.name(), lease.token().value() + 1).block();
-            return insert(1);
-        };
-
-        assertThatThrownBy(() -> ledger.transaction(1, stale)).isInstanceOf(StaleTokenException.class);
-        ledger.transaction(1, () -> insert(1));
-
-        assertThat(count(1)).isEqualTo("1");
-    }
-
-    @Test
-    void rollsBackWorkThatIgnoresALostLease() throws SQLException {
-        Callable<?> slow = () -> {
-            insert(2);
-            return HeldLock.current().orElseThrow().lost().toFuture().join();
-        };
-
-        assertThatThrownBy(() -> ledger.brief(slow)).isInstanceOf(LeaseLostException.class);
-        assertThat(count(2)).isEqualTo("0");
     }
 
     @Test

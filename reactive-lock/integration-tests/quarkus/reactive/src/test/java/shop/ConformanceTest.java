@@ -1,0 +1,212 @@
+package shop;
+
+import io.quarkus.arc.profile.IfBuildProfile;
+import io.quarkus.hibernate.reactive.panache.Panache;
+import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
+import io.quarkus.test.junit.QuarkusTest;
+import io.quarkus.test.junit.TestProfile;
+import io.quarkus.vertx.core.runtime.context.VertxContextSafetyToggle;
+import io.reactivelock.LockClient;
+import io.reactivelock.conformance.Call;
+import io.reactivelock.conformance.EntryPoint;
+import io.reactivelock.conformance.Environment;
+import io.reactivelock.conformance.Fixture;
+import io.reactivelock.conformance.Session;
+import io.reactivelock.conformance.Subject;
+import io.reactivelock.conformance.Write;
+import io.reactivelock.conformance.WriteContract;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.quarkustests.ConformanceProfile;
+import io.smallrye.common.vertx.ContextLocals;
+import io.smallrye.common.vertx.VertxContext;
+import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.subscription.Cancellable;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
+import jakarta.enterprise.inject.Produces;
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.function.LongConsumer;
+import java.util.function.Supplier;
+import org.hibernate.reactive.mutiny.Mutiny;
+
+/** Runs the write scenarios through {@code @Locked} on Hibernate Reactive and Panache. */
+@QuarkusTest
+@TestProfile(ConformanceProfile.class)
+class ConformanceTest extends WriteContract {
+    private static final String CALLER = "caller";
+
+    @Inject
+    Bank bank;
+
+    @Override
+    protected EntryPoint entryPoint() {
+        return EntryPoint.QUARKUS_REACTIVE;
+    }
+
+    @Override
+    protected Fixture fixture() {
+        return ConformanceProfile.fixture();
+    }
+
+    @Override
+    protected Subject open(Environment environment) {
+        return bank;
+    }
+
+    @IfBuildProfile(ConformanceProfile.NAME)
+    static class Beans {
+        @Produces
+        @Singleton
+        LockClient locks() {
+            return ConformanceProfile.fixture().environment().locks();
+        }
+
+        @Produces
+        FencingGuardOptions options() {
+            return ConformanceProfile.fixture().environment().options().silenceLimit(Fixture.SILENCE_LIMIT);
+        }
+    }
+
+    @Singleton
+    static class Bank implements Subject {
+        @Inject
+        Vertx vertx;
+
+        /** Gives each call its own context, as an HTTP request has. */
+        @Override
+        public Call call(Write write) {
+            Context context = VertxContext.createNewDuplicatedContext(vertx.getOrCreateContext());
+            VertxContextSafetyToggle.setContextSafe(context, true);
+            return subscribe(context, () -> handle(write));
+        }
+
+        Uni<?> handle(Write write) {
+            Thread caller = Thread.currentThread();
+            ContextLocals.put(CALLER, caller);
+            Supplier<Uni<Void>> work = () -> new EntitySession(this, caller).run(write.steps()).replaceWithVoid();
+            List<String> locks = write.locks();
+            return switch (write.mode()) {
+                case FENCED, MINIMUM_HOLD -> fenced(locks.get(0), locks.get(locks.size() - 1), work);
+                case SHORT_WAIT -> shortWait(locks.get(0), work);
+                case SHORT_LEASE -> shortLease(locks.get(0), work);
+                case UNFENCED -> unfenced(locks.get(0), work);
+                case TRANSACTION -> Panache.withTransaction(work);
+                case PLAIN -> work.get();
+            };
+        }
+
+        @Locked({"{first}", "{last}"})
+        @WithTransaction
+        Uni<Void> fenced(String first, String last, Supplier<Uni<Void>> work) {
+            return work.get();
+        }
+
+        @Locked(value = "{name}", waitTime = Write.SHORT_WAIT_TIME)
+        @WithTransaction
+        Uni<Void> shortWait(String name, Supplier<Uni<Void>> work) {
+            return work.get();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.SHORT_LEASE_TIME)
+        @WithTransaction
+        Uni<Void> shortLease(String name, Supplier<Uni<Void>> work) {
+            return work.get();
+        }
+
+        @Locked(value = "{name}", fenced = false)
+        Uni<Void> unfenced(String name, Supplier<Uni<Void>> work) {
+            return work.get();
+        }
+
+        /** The application outlives the scenario. */
+        @Override
+        public void close() {}
+    }
+
+    /** Each statement joins the work's transaction, or else has its own. */
+    private static final class EntitySession implements Session<Uni<?>> {
+        private final Bank bank;
+        private final Thread caller;
+        private final Context context = Vertx.currentContext();
+        private volatile Mutiny.Session lastSession;
+
+        EntitySession(Bank bank, Thread caller) {
+            this.bank = bank;
+            this.caller = caller;
+        }
+
+        @Override
+        public Uni<?> then(Uni<?> first, Supplier<Uni<?>> second) {
+            return first.chain(ignored -> second.get());
+        }
+
+        @Override
+        public Uni<?> execute(String sql) {
+            return inSession(session -> session.createNativeQuery(sql).executeUpdate());
+        }
+
+        @Override
+        public Uni<?> query(String sql, LongConsumer result) {
+            return inSession(session -> session.createNativeQuery(sql, Long.class).getSingleResult())
+                    .invoke(result::accept);
+        }
+
+        @Override
+        public Uni<?> read(String account, LongConsumer balance) {
+            return inSession(session -> session.find(Account.class, account))
+                    .invoke(found -> balance.accept(found.balance));
+        }
+
+        @Override
+        public Uni<?> store(String account, long balance) {
+            return inSession(session -> session.find(Account.class, account)
+                    .invoke(found -> found.balance = balance)
+                    .call(session::flush));
+        }
+
+        @Override
+        public Uni<?> await(CompletableFuture<?> future) {
+            return Uni.createFrom().completionStage(future).emitOn(executor(context));
+        }
+
+        @Override
+        public Uni<?> call(Write nested) {
+            return bank.handle(nested);
+        }
+
+        @Override
+        public CompletableFuture<?> executeFromOutside(String sql) {
+            return subscribe(context, () -> lastSession.createNativeQuery(sql).executeUpdate()).result();
+        }
+
+        /** A fenced transaction runs on a copy of its caller's context. */
+        @Override
+        public boolean isInCallersContext() {
+            return Thread.currentThread() == caller && ContextLocals.get(CALLER, null) == caller;
+        }
+
+        private <T> Uni<T> inSession(Function<Mutiny.Session, Uni<T>> statement) {
+            return Panache.withTransaction(() ->
+                    Panache.getSession().invoke(session -> lastSession = session).chain(statement::apply));
+        }
+    }
+
+    private static Call subscribe(Context context, Supplier<Uni<?>> call) {
+        CompletableFuture<Object> result = new CompletableFuture<>();
+        CompletableFuture<Cancellable> subscription = CompletableFuture.supplyAsync(
+                () -> Uni.createFrom().<Object>deferred(call::get)
+                        .subscribe().with(result::complete, result::completeExceptionally),
+                executor(context));
+        return new Call(result, () -> subscription.thenAcceptAsync(Cancellable::cancel, executor(context)));
+    }
+
+    private static Executor executor(Context context) {
+        return task -> context.runOnContext(ignored -> task.run());
+    }
+}
