@@ -15,6 +15,7 @@
     <module>reactive</module>
     <module>orm</module>
     <module>variants</module>
+    <module>hibernate</module>
     <module>processes</module>
   </modules>
 

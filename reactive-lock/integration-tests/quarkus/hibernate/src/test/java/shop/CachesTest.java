@@ -1,0 +1,120 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.quarkus.hibernate.orm.PersistenceUnit;
+import io.quarkus.narayana.jta.QuarkusTransaction;
+import io.quarkus.test.QuarkusUnitTest;
+import io.quarkus.test.common.QuarkusTestResource;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.quarkustests.ShopServers;
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+import jakarta.persistence.Cacheable;
+import jakarta.persistence.Entity;
+import jakarta.persistence.Id;
+import jakarta.transaction.Transactional;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.logging.SimpleFormatter;
+import org.hibernate.Session;
+import org.hibernate.SessionFactory;
+import org.hibernate.StatelessSession;
+import org.hibernate.annotations.NaturalId;
+import org.hibernate.annotations.NaturalIdCache;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+@QuarkusTestResource(value = ShopServers.class, restrictToAnnotatedClass = true)
+class CachesTest {
+    @RegisterExtension
+    static final QuarkusUnitTest APPLICATION = new QuarkusUnitTest()
+            .withEmptyApplication()
+            .overrideConfigKey("quarkus.hibernate-orm.packages", "shop")
+            .overrideConfigKey("quarkus.hibernate-orm.statistics", "true")
+            .overrideConfigKey("quarkus.hibernate-orm.archive.packages", "shop")
+            .overrideConfigKey("quarkus.hibernate-orm.archive.datasource", "<default>")
+            .setLogRecordPredicate(log -> String.valueOf(log.getMessage()).contains("second-level cache"))
+            .assertLogRecords(logs -> assertThat(logs)
+                    .extracting(new SimpleFormatter()::formatMessage)
+                    .satisfiesExactly(
+                            text -> assertThat(text).contains("mutable natural IDs of [shop.CachesTest$Shelf]"),
+                            text -> assertThat(text).contains("[shop.CachesTest$Store.withoutTransaction] can read")));
+
+    @Entity(name = "Shelf")
+    @Cacheable
+    @NaturalIdCache
+    public static class Shelf {
+        @Id
+        public int id;
+
+        @NaturalId(mutable = true)
+        public String label = "fruit";
+
+        public int sold;
+    }
+
+    @Singleton
+    static class Store {
+        @Locked("shelf")
+        @Transactional
+        <T> T locked(Callable<T> work) throws Exception {
+            return work.call();
+        }
+
+        @Locked(value = "shelf", fenced = false)
+        void withoutTransaction() {}
+    }
+
+    @Inject
+    Store store;
+
+    @Inject
+    SessionFactory factory;
+
+    @Inject
+    Session session;
+
+    @Inject
+    StatelessSession stateless;
+
+    @Inject
+    @PersistenceUnit("archive")
+    Session archive;
+
+    @Test
+    void onlyLockedTransactionsBypassTheCachesOfEachUnit() throws Exception {
+        Callable<List<Integer>> read = () -> List.of(
+                session.find(Shelf.class, 0).sold,
+                stateless.get(Shelf.class, 0).sold,
+                archive.find(Shelf.class, 0).sold,
+                session.createQuery("select max(sold) from Shelf", Integer.class)
+                        .setCacheable(true)
+                        .getSingleResult());
+        update("INSERT INTO shelf (id, label, sold) VALUES (0, 'fruit', 0)");
+        QuarkusTransaction.requiringNew().call(read);
+        update("UPDATE shelf SET sold = 1");
+
+        assertThat(QuarkusTransaction.requiringNew().call(read)).containsOnly(0);
+        assertThat(store.locked(read)).containsOnly(1);
+    }
+
+    @Test
+    void aMethodThatUsesNoSessionOpensNone() throws Exception {
+        long opened = factory.getStatistics().getSessionOpenCount();
+
+        store.locked(() -> true);
+
+        assertThat(factory.getStatistics().getSessionOpenCount()).isEqualTo(opened);
+    }
+
+    /** Plays another instance, whose changes do not reach this one's caches. */
+    private void update(String sql) {
+        QuarkusTransaction.requiringNew()
+                .run(() -> session.doWork(connection -> {
+                    try (var statement = connection.createStatement()) {
+                        statement.executeUpdate(sql);
+                    }
+                }));
+    }
+}
