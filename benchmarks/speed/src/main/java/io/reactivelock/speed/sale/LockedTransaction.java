@@ -13,8 +13,20 @@ import org.openjdk.jmh.annotations.Warmup;
 public class LockedTransaction extends ServerBenchmark {
     static final int TRANSACTIONS = 512;
 
-    /** The library and its API. {@code REACTOR} is {@code lockAndWrite}, and {@code SPRING} a fenced {@code @Locked}. */
-    @Param({"REACTOR", "REACTOR_REDISSON", "REACTOR_REDISSON_FENCED", "SPRING", "SPRING_REDISSON"})
+    /**
+     * The library and its API. {@code REACTOR} is {@code lockAndWrite}, {@code SPRING} a fenced {@code @Locked}, and
+     * {@code TRANSFER} is {@code lockAllAndWrite} with two locks.
+     */
+    @Param({
+        "REACTOR",
+        "REACTOR_REDISSON",
+        "REACTOR_REDISSON_FENCED",
+        "SPRING",
+        "SPRING_REDISSON",
+        "TRANSFER",
+        "TRANSFER_REDISSON",
+        "TRANSFER_REDISSON_FENCED"
+    })
     @SuppressWarnings("NullAway.Init") // JMH sets it
     public SaleForm form;
 

@@ -15,6 +15,11 @@ record Order(int item, long lockId) {
         return new Order(item, item);
     }
 
+    /** Returns the same order with the other lock of a sale under two locks. Its name comes first. */
+    Order otherLock() {
+        return new Order(item, -lockId);
+    }
+
     boolean hasNewName() {
         return lockId != item;
     }

@@ -47,9 +47,46 @@ record ReactorCheckout(ConnectionPool pool, Function<Order, Mono<?>> sale, Runna
     static Checkout redissonFenced(Servers servers) {
         ConnectionPool pool = servers.r2dbcPool();
         ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
-        RedissonClient redisson = Redisson.client(servers.redis(), Subject.LEASE_TIME);
-        AtomicLong threads = new AtomicLong();
-        Function<Order, Mono<?>> sale = order -> {
+        FencedLocks locks = new FencedLocks(servers);
+        Function<Order, Mono<?>> sale = order -> locks.withLock(
+                order,
+                token -> transaction(pool, tx -> upsertFence(tx, order, token).then(sell(tx, sql, order.item()))));
+        return new ReactorCheckout(pool, sale, locks.redisson()::shutdown);
+    }
+
+    static Checkout redissonTwice(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
+        MeasuredLock locks = Subject.REDISSON.open(servers.redis(), Subject.LEASE_TIME);
+        return new ReactorCheckout(
+                pool,
+                order -> locked(locks, order.otherLock(), locked(locks, order, transaction(pool, sql, order.item()))),
+                locks::close);
+    }
+
+    /** Like {@link #redissonFenced}, with two locks and two upserts. */
+    static Checkout redissonFencedTwice(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
+        FencedLocks locks = new FencedLocks(servers);
+        Function<Order, Mono<?>> sale = order -> locks.withLock(
+                order.otherLock(),
+                first -> locks.withLock(
+                        order,
+                        second -> transaction(
+                                pool,
+                                tx -> upsertFence(tx, order.otherLock(), first)
+                                        .then(upsertFence(tx, order, second))
+                                        .then(sell(tx, sql, order.item())))));
+        return new ReactorCheckout(pool, sale, locks.redisson()::shutdown);
+    }
+
+    private record FencedLocks(RedissonClient redisson, AtomicLong threads) {
+        FencedLocks(Servers servers) {
+            this(Redisson.client(servers.redis(), Subject.LEASE_TIME), new AtomicLong());
+        }
+
+        Mono<Long> withLock(Order order, Function<Long, Mono<Long>> work) {
             // Only the class takes a thread id, without which two chains on one thread would both own the lock.
             RedissonFencedLock lock = (RedissonFencedLock) redisson.getFencedLock(order.lockName());
             long thread = threads.incrementAndGet();
@@ -57,11 +94,23 @@ record ReactorCheckout(ConnectionPool pool, Function<Order, Mono<?>> sale, Runna
                     Mono.fromCompletionStage(() -> lock.tryLockAndGetTokenAsync(
                                     Subject.WAIT_TIME.toMillis(), Redisson.RENEWED, TimeUnit.MILLISECONDS, thread))
                             .single(),
-                    token -> transaction(
-                            pool, tx -> upsertFence(tx, order, token).then(sell(tx, sql, order.item()))),
+                    work,
                     token -> Mono.fromCompletionStage(() -> lock.unlockAsync(thread)));
-        };
-        return new ReactorCheckout(pool, sale, redisson::shutdown);
+        }
+    }
+
+    static Checkout lockAllAndWrite(Servers servers) {
+        ConnectionPool pool = servers.r2dbcPool();
+        ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
+        LockClient locks = inRedis(servers);
+        R2dbcFencingGuard guard = servers.product().guard(pool);
+        return of(
+                pool,
+                locks,
+                order -> guard.lockAllAndWrite(
+                        locks,
+                        List.of(order.otherLock().request(), order.request()),
+                        tx -> sell(tx, sql, order.item())));
     }
 
     static Checkout unfenced(Servers servers) {

@@ -12,6 +12,11 @@ public enum SaleForm {
     TWO_CALLS(Stack.REACTOR, "Reactor, withLock and write", ReactorCheckout::twoCalls),
     UNFENCED(Stack.REACTOR, "Reactor, no guard", ReactorCheckout::unfenced),
     SAME_DATABASE(Stack.REACTOR, "Reactor, locks in PostgreSQL", ReactorCheckout::sameDatabase),
+    TRANSFER_REDISSON(Stack.TRANSFER, "Two locks, Redisson", ReactorCheckout::redissonTwice),
+    TRANSFER_REDISSON_FENCED(
+            Stack.TRANSFER, "Two locks, Redisson and fences by hand", ReactorCheckout::redissonFencedTwice),
+    TRANSFER(Stack.TRANSFER, "Two locks, lockAllAndWrite", ReactorCheckout::lockAllAndWrite),
+
     VERTX_REDISSON(Stack.VERTX, "Vert.x, Redisson", VertxCheckout::redisson),
     VERTX(Stack.VERTX, "Vert.x, lockAndWrite", VertxCheckout::lockAndWrite),
     SPRING_REDISSON(Stack.SPRING, "Spring, Redisson", SpringCheckouts::redisson),
@@ -30,6 +35,8 @@ public enum SaleForm {
 
     private enum Stack {
         REACTOR,
+        /** Reactor, with two locks for each sale, as a transfer needs. */
+        TRANSFER,
         VERTX,
         SPRING,
         JPA,
@@ -57,6 +64,7 @@ public enum SaleForm {
     SaleForm baseline() {
         return switch (stack) {
             case REACTOR -> REACTOR_REDISSON;
+            case TRANSFER -> TRANSFER_REDISSON;
             case VERTX -> VERTX_REDISSON;
             case SPRING -> SPRING_REDISSON;
             case JPA -> JPA_REDISSON;

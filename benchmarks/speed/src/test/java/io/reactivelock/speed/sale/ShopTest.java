@@ -31,6 +31,7 @@ class ShopTest {
             SaleForm.NO_LOCK,
             SaleForm.OWN_FENCE,
             SaleForm.REACTOR_REDISSON_FENCED,
+            SaleForm.TRANSFER_REDISSON_FENCED,
             SaleForm.SPRING_INTEGRATION,
             SaleForm.SHEDLOCK);
 
@@ -74,7 +75,9 @@ class ShopTest {
         String countFences = "SELECT (SELECT count(*) FROM fencing_guard) + (SELECT count(*) FROM own_fence)";
         boolean fenced = form == SaleForm.OWN_FENCE
                 || form == SaleForm.REACTOR_REDISSON_FENCED
+                || form == SaleForm.TRANSFER_REDISSON_FENCED
                 || (form != form.baseline() && !UNGUARDED.contains(form));
+        int names = form.baseline() == SaleForm.TRANSFER_REDISSON ? 80 : 40;
         try (Shop shop = new Shop(form, servers)) {
             shop.sell(Load.LONE, 1);
             long before = servers.jdbc().queryForObject(countFences, Long.class);
@@ -82,7 +85,7 @@ class ShopTest {
             shop.sell(Load.NEW_NAMES, 20);
             shop.sell(Load.NEW_NAMES_IN_TURN, 20);
 
-            assertThat(servers.jdbc().queryForObject(countFences, Long.class)).isEqualTo(before + (fenced ? 40 : 0));
+            assertThat(servers.jdbc().queryForObject(countFences, Long.class)).isEqualTo(before + (fenced ? names : 0));
         }
     }
 
