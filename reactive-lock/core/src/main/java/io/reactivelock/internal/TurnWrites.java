@@ -1,11 +1,13 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LeaseLoss;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
 /**
  * Admits the writes of one nested lock call, and records them in the {@link WriteBarrier} of each enclosing level. All
@@ -73,6 +75,11 @@ final class TurnWrites implements TurnState {
     @Override
     public boolean isLockHeld() {
         return turn.scheduler.grant.isValid();
+    }
+
+    @Override
+    public Mono<LeaseLoss> lockLost() {
+        return turn.scheduler.grant.lost();
     }
 
     @Override

@@ -3,9 +3,9 @@ package io.reactivelock.fencing.internal;
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.turns.CancelledWork;
 import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
 import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
@@ -36,8 +36,10 @@ import reactor.util.context.ContextView;
  * ----------------------------------------------------  --------------------------------------------------------
  * held                                                  unless its fence here is missing or lower, which means
  *                                                       that the pool has routed the advance to another database
- * lost, or released because its work was cancelled      always
- * released after its work                               never
+ * lost                                                  always
+ * released                                              only if a lease of the write itself has ended too. The
+ *                                                       write is then no task with a lock of its own, but part
+ *                                                       of work that has escaped a cancellation
  * </pre>
  */
 final class EnclosingLeases {
@@ -72,12 +74,13 @@ final class EnclosingLeases {
     }
 
     /** Adds the check to the plan of a write, if its Context has such leases for other resources than its own. */
-    GuardTransaction.Plan addTo(GuardTransaction.Plan write, Set<String> resources, ContextView context) {
-        List<Lease> others = find(context, token -> !resources.contains(token.lock()) && hasAdvanced.test(token));
+    GuardTransaction.Plan addTo(GuardTransaction.Plan write, SortedMap<String, FencingToken> own, ContextView context) {
+        List<Lease> others = find(context, token -> !own.containsKey(token.lock()) && hasAdvanced.test(token));
         if (others.isEmpty()) {
             return write;
         }
-        Check check = new Check(write.description(), others);
+        List<Holder> holders = own.values().stream().map(FencingToken::holder).toList();
+        Check check = new Check(write.description(), find(context, token -> holders.contains(token.holder())), others);
         return fences.withFenceRead(write.beforeCommit(check::run), check::readFences);
     }
 
@@ -129,13 +132,15 @@ final class EnclosingLeases {
     /** The check of one write. */
     private final class Check {
         private final String description;
+        private final List<Lease> own;
         private final List<Lease> leases;
 
         /** The resources whose fences show that their tokens have not advanced in the write's database. */
         private volatile Set<String> elsewhere = Set.of();
 
-        Check(String description, List<Lease> leases) {
+        Check(String description, List<Lease> own, List<Lease> leases) {
             this.description = description;
+            this.own = own;
             this.leases = leases;
         }
 
@@ -157,14 +162,16 @@ final class EnclosingLeases {
                     .onErrorMap(this::translate);
         }
 
+        /** Nested locks are released from the inside, so the write's own leases are tested after the enclosing one. */
         private Mono<Boolean> isDue(Lease lease) {
-            if (isHeld(lease)) {
-                return Mono.just(
-                        !elsewhere.contains(Objects.requireNonNull(lease.token().lock())));
+            if (elsewhere.contains(Objects.requireNonNull(lease.token().lock()))) {
+                return Mono.just(false);
             }
-            return CancelledWork.isRecorded(lease.token())
-                    ? Mono.just(true)
-                    : lease.lost().hasElement();
+            if (isHeld(lease) || !own.stream().allMatch(EnclosingLeases::isHeld)) {
+                return Mono.just(true);
+            }
+            TurnState turn = KnownTurns.of(lease.token());
+            return (turn == null ? lease.lost() : turn.lockLost()).hasElement();
         }
 
         private Throwable translate(Throwable error) {

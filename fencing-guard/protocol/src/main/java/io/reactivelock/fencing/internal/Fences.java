@@ -72,7 +72,7 @@ public interface Fences {
     /** Emits the token and its holder as {@code token@holder}, or an empty string if the resource has no fence. */
     Mono<String> highestToken(String resource);
 
-    /** Returns the query of {@link #highestToken}, for a session of the caller's choice. */
+    /** Returns a query like that of {@link #highestToken}, which waits for no write of the fence's holder. */
     FenceCall highestTokenQuery(String resource);
 
     /** Checks a token inside a caller's transaction. */

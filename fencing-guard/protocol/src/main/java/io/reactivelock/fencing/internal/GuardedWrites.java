@@ -45,7 +45,7 @@ record GuardedWrites<C>(
             };
             FencedLeases.Chain<C> chain = chains.in(context);
             Mono<T> run = chain == null
-                    ? guard.runner.run(enclosing.addTo(plan, tokens.keySet(), context), body)
+                    ? guard.runner.run(enclosing.addTo(plan, tokens, context), body)
                     : runEntering(plan, tokens, chain, body);
             return CallTurns.mark(run, tokens.values(), operation, context);
         });
@@ -74,20 +74,29 @@ record GuardedWrites<C>(
         });
     }
 
-    /** Commits the advance of all fences, and then runs the work in a second transaction. */
+    /**
+     * Commits one advance for the fences that need it, and then runs the work in a second transaction.
+     *
+     * @param due the tokens that have not advanced yet, which may be none
+     */
     <T> Mono<T> advanceThenWrite(
             SortedMap<String, FencingToken> tokens,
+            SortedMap<String, FencingToken> due,
             UnaryOperator<Throwable> advanceFailed,
             Function<? super C, ? extends Publisher<? extends T>> work) {
-        Fences.Call<Void> advance = guard.fences.advanceTogether(tokens);
+        Mono<T> write = this.<T>write(guard.fences.write(tokens), tokens, null, work);
+        if (due.isEmpty()) {
+            return write;
+        }
+        Fences.Call<Void> advance = guard.fences.advanceTogether(due);
         return Mono.fromSupplier(observation::moment)
-                .flatMap(since -> guard.fenceCall(tokens, advance.description(), advance.result())
+                .flatMap(since -> guard.fenceCall(due, advance.description(), advance.result())
                         .doOnSuccess(done -> {
-                            tokens.forEach(guard::fenced);
-                            reportAdvance(tokens, since);
+                            due.forEach(guard::fenced);
+                            reportAdvance(due, since);
                         }))
-                .onErrorMap(error -> advanceFailed.apply(reportRefusal(tokens, error)))
-                .then(this.<T>write(guard.fences.write(tokens), tokens, null, work));
+                .onErrorMap(error -> advanceFailed.apply(reportRefusal(due, error)))
+                .then(write);
     }
 
     private void reportAdvance(SortedMap<String, FencingToken> tokens, long since) {

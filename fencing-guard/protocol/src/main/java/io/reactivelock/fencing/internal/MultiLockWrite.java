@@ -18,8 +18,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 /**
  * The implementation of {@code lockAllAndWrite} for all SQL guards. It nests one {@code withLock} for each request, and
@@ -138,9 +140,22 @@ public final class MultiLockWrite<C, T> {
                 isNested |= KnownTurns.of(grant.token()) != null;
             }
             Function<C, Mono<T>> whileValid = connection -> begin(held, connection);
-            return isNested || !guard.advancesInWrite()
-                    ? guard.writes.advanceThenWrite(tokens, error -> advanceFailed(held, error), whileValid)
-                    : guard.writes.advanceInWrite(tokens, error -> advanceFailed(held, error), whileValid);
+            UnaryOperator<Throwable> failed = error -> advanceFailed(held, error);
+            if (!isNested && guard.advancesInWrite()) {
+                return guard.writes.advanceInWrite(tokens, failed, whileValid);
+            }
+            return Mono.deferContextual(
+                    context -> guard.writes.<T>advanceThenWrite(tokens, due(tokens, context), failed, whileValid));
+        }
+
+        /** Omits the nested calls that have advanced. A repeat could fail the holder's other transactions. (A17) */
+        private SortedMap<String, FencingToken> due(SortedMap<String, FencingToken> tokens, ContextView context) {
+            SortedMap<String, FencingToken> due = new TreeMap<>(tokens);
+            due.keySet()
+                    .removeIf(name -> Lease.current(context, name)
+                            .filter(lease -> lease.isReentry() && lease.hasAdvanced(guard.database))
+                            .isPresent());
+            return due;
         }
 
         /** Skips the work if a lease has ended during the wait for the fences. Its {@code withLock} reports the loss. */

@@ -272,7 +272,7 @@ public final class SqlGuard<C> {
         UnaryOperator<Throwable> failed = error -> FailedAdvance.handle(grant, token, null, error);
         return advancesInWrite()
                 ? writes.advanceInWrite(tokens, failed, work)
-                : writes.advanceThenWrite(tokens, failed, work);
+                : writes.advanceThenWrite(tokens, tokens, failed, work);
     }
 
     /** Validates a statement, for callers that learn the resource and token later. */

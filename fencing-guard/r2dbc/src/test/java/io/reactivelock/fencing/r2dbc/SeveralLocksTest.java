@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.eventually;
 import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,17 +11,21 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.reactivelock.FencingToken;
+import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,11 +35,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.util.context.Context;
-import reactor.util.context.ContextView;
 
 /** Writes under several locks on R2DBC: {@code lockAllAndWrite}, and the check of enclosing locks. */
 class SeveralLocksTest {
@@ -214,36 +219,118 @@ class SeveralLocksTest {
             assertThat(written()).isOne();
         }
 
-        @Test
-        void writeDoesNotWaitForAnOpenWriteOfTheEnclosingLock() {
-            underFirstLock(guard.write(tx -> write(tx).then(writeUnderSecondLock(guard))))
+        @ParameterizedTest
+        @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
+        void writeDoesNotWaitForAnOpenWriteOfTheEnclosingLock(String level) {
+            R2dbcFencingGuard atLevel = R2dbcFencingGuard.create(
+                    database.sessions(database.host(), database.port(), Map.of(GuardDatabase.ISOLATION, level)),
+                    PATIENT);
+
+            atLevel.withLock(locks, request(0), lease -> atLevel.write(tx -> writeUnderSecondLock(atLevel)))
                     .block(PATIENCE);
 
-            assertThat(written()).isEqualTo(2);
+            assertThat(written()).isOne();
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void backgroundTaskOutlivesTheReleaseOfTheEnclosingLock(boolean isCancelled) {
+            Detached task = new Detached();
+            Mono<Void> begun = task.start(guard.lockAndWrite(locks, request(1), task::work));
+
+            if (isCancelled) {
+                task.cancelOnceBegun(underFirstLock(begun.then(Mono.never())));
+            } else {
+                underFirstLock(begun).block(PATIENCE);
+            }
+
+            assertThat(task.resumeAfterTakeover()).succeedsWithin(PATIENCE);
+            assertThat(written()).isOne();
         }
 
         @Test
-        void backgroundTaskOutlivesTheReleaseOfTheEnclosingLock() {
-            Sinks.One<ContextView> context = Sinks.one();
-            Sinks.Empty<Void> begun = Sinks.empty();
-            Sinks.Empty<Void> overtaken = Sinks.empty();
-            Mono<String> work = guard.lockAndWrite(locks, request(1), tx -> {
-                begun.tryEmitEmpty();
-                return overtaken.asMono().then(write(tx));
-            });
-            CompletableFuture<String> task =
-                    context.asMono().flatMap(work::contextWrite).toFuture();
+        void writeThatEscapesTheCancellationOfBothLocksChecksBoth() {
+            Detached task = new Detached();
+            Mono<Void> work = task.start(guard.write(task::work)).then(Mono.never());
 
-            underFirstLock(Mono.deferContextual(own -> {
-                        context.tryEmitValue(own);
-                        return begun.asMono();
-                    }))
-                    .then(advance(name(0), token(10_000)))
+            task.cancelOnceBegun(locks.withLock(
+                    request(0),
+                    first -> locks.withLock(
+                            request(1),
+                            second -> guard.advance(Map.of(name(0), first.token(), name(1), second.token()))
+                                    .then(work))));
+
+            assertRejected(task.resumeAfterTakeover());
+        }
+
+        @Test
+        void taskThatOutlivesANestedCallChecksTheLostOuterLease() {
+            Detached task = new Detached();
+            Mono<Void> nested = guard.withLock(
+                    locks,
+                    request(0).reentrant(),
+                    lease -> task.start(guard.lockAndWrite(locks, request(1), task::work)));
+            Mono<Void> outer = guard.withLock(
+                    locks, request(0), lease -> nested.doOnSuccess(done -> lease.holdAtMostFor(Duration.ZERO)));
+
+            assertThatThrownBy(() -> outer.block(PATIENCE)).isInstanceOf(LeaseLostException.class);
+
+            assertRejected(task.resumeAfterTakeover());
+        }
+
+        @Test
+        void nestedCallDoesNotRepeatAnAdvance() { // A17
+            List<String> advanced = new CopyOnWriteArrayList<>();
+            R2dbcFencingGuard observed = R2dbcFencingGuard.create(pool, PATIENT.observer(new FencingGuardObserver() {
+                @Override
+                public void advanced(String resource, FencingToken token, Duration took) {
+                    advanced.add(resource);
+                }
+            }));
+
+            underFirstLock(observed.lockAllAndWrite(locks, requests(2, LockRequest::reentrant), this::write))
                     .block(PATIENCE);
-            overtaken.tryEmitEmpty();
 
-            assertThat(task).succeedsWithin(PATIENCE);
+            assertThat(advanced).containsExactly(name(1));
             assertThat(written()).isOne();
+        }
+
+        private void assertRejected(CompletableFuture<String> write) {
+            assertThat(write).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(StaleTokenException.class);
+            assertThat(written()).isZero();
+        }
+
+        /** A write that has the Context of its caller, but continues without it. Its transaction stays open for a while. */
+        private final class Detached {
+            private final Sinks.Empty<Void> begun = Sinks.empty();
+            private final Sinks.Empty<Void> overtaken = Sinks.empty();
+            private final CompletableFuture<String> result = new CompletableFuture<>();
+
+            Mono<Void> start(Mono<String> call) {
+                return Mono.deferContextual(context -> {
+                    call.contextWrite(context)
+                            .subscribe(null, result::completeExceptionally, () -> result.complete("done"));
+                    return begun.asMono();
+                });
+            }
+
+            Mono<String> work(Connection connection) {
+                begun.tryEmitEmpty();
+                return overtaken.asMono().then(write(connection));
+            }
+
+            void cancelOnceBegun(Mono<Void> caller) {
+                Disposable call = caller.subscribe();
+                begun.asMono().block(PATIENCE);
+                call.dispose();
+                eventually(() -> assertThat(backend.held).doesNotContainKey(name(0)));
+            }
+
+            CompletableFuture<String> resumeAfterTakeover() {
+                advance(name(0), token(10_000)).block(PATIENCE);
+                overtaken.tryEmitEmpty();
+                return result;
+            }
         }
 
         @ParameterizedTest

@@ -1,7 +1,9 @@
 package io.reactivelock.shared.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.LeaseLoss;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
 
 /**
  * A nested lock call, as guards and adapters see it. Nested calls run one at a time, each in its <i>turn</i>. They
@@ -15,6 +17,9 @@ public interface TurnState {
 
     /** Returns whether the outer lease is valid, even if this turn has ended. */
     boolean isLockHeld();
+
+    /** Emits the loss of the outer lease, or completes empty after its release, even if this turn has ended. */
+    Mono<LeaseLoss> lockLost();
 
     /**
      * Returns why this turn may no longer write, or null if it may. A release alone does not forbid writes: they are

@@ -56,7 +56,7 @@ final class MySqlFenceSql {
     /** Reads a fence as "token@holder". It uses SPACE(0), because MariaDB's EMPTY_STRING_IS_NULL reads '' as NULL. */
     private static final String HIGHEST = "SELECT IF(@@innodb_read_only OR CONCAT(@@read_only) NOT IN ('0', 'OFF'), '"
             + READ_ONLY + "', COALESCE(MAX(CONCAT(token, '@', LOWER(HEX(holder)))), SPACE(0)))"
-            + " FROM fencing_guard WHERE resource = UNHEX(?)";
+            + " FROM fencing_guard";
 
     private final int lockSeconds;
     private final int idleSeconds;
@@ -295,7 +295,20 @@ final class MySqlFenceSql {
      * resource has no fence.
      */
     static FenceCall highestToken(String resource) {
+        return highestToken(resource, "");
+    }
+
+    private static FenceCall highestToken(String resource, String hint) {
         String name = MySqlArguments.name("resource", resource);
-        return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(name));
+        String query = HIGHEST + hint + " WHERE resource = UNHEX(?)";
+        return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", query, 0, List.of(name));
+    }
+
+    /**
+     * Returns {@link #highestToken(String)} for a guarded transaction. At SERIALIZABLE, each read takes a shared lock,
+     * and one on the row would wait for the holder's own writes. They do not lock the entry of this index.
+     */
+    static FenceCall highestTokenInIndex(String resource) {
+        return highestToken(resource, " FORCE INDEX (fencing_guard_lease)");
     }
 }

@@ -225,7 +225,7 @@ final class MySqlFences implements Fences {
 
     @Override
     public FenceCall highestTokenQuery(String resource) {
-        return MySqlFenceSql.highestToken(resource);
+        return MySqlFenceSql.highestTokenInIndex(resource);
     }
 
     @Override
