@@ -33,6 +33,10 @@
       <artifactId>quarkus-reactive-${shop.reactive-client}-client</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.quarkus</groupId>
+      <artifactId>quarkus-smallrye-health</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.reactivelock</groupId>
       <artifactId>integration-tests-quarkus-servers</artifactId>
       <version>${project.version}</version>

@@ -9,6 +9,7 @@ import static io.reactivelock.conformance.EntryPoint.QUARKUS_REACTIVE;
 import static io.reactivelock.conformance.EntryPoint.REACTOR;
 import static io.reactivelock.conformance.EntryPoint.REACTOR_WITH_LOCK;
 import static io.reactivelock.conformance.EntryPoint.SPRING_BLOCKING;
+import static io.reactivelock.conformance.EntryPoint.SPRING_REACTIVE;
 import static io.reactivelock.conformance.EntryPoint.VERTX;
 import static io.reactivelock.conformance.EntryPoint.VERTX_WITH_LOCK;
 
@@ -40,7 +41,11 @@ public enum Difference {
             VERTX_WITH_LOCK,
             MUTINY,
             MUTINY_WITH_LOCK),
-    NO_ENFORCED_TABLES("No enforced tables", Guarantee.ENFORCED_TABLE, QUARKUS_ORM);
+    NO_ENFORCED_TABLES("No enforced tables", Guarantee.ENFORCED_TABLE, QUARKUS_ORM),
+    NO_ENTITY_CACHE("No cache", Guarantee.CACHED_ENTITY, SPRING_REACTIVE),
+    OPTIONAL_SCHEMA("Optional schema", Guarantee.MISSING_SCHEMA, SPRING_REACTIVE),
+    LEASE_TIME_WARNING("Warning", Guarantee.INVALID_ANNOTATION, QUARKUS_REACTIVE, QUARKUS_ORM),
+    STORE_IN_READINESS("Readiness", Guarantee.READINESS, QUARKUS_REACTIVE, QUARKUS_ORM);
 
     private final String title;
     private final Guarantee guarantee;

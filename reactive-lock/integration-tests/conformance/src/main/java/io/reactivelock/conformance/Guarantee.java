@@ -20,10 +20,10 @@ public enum Guarantee {
     CONTEXT("The work keeps its caller's thread or context"),
 
     CACHED_ENTITY("Hibernate's second-level cache loses no update"),
-    STARTUP("The application starts while Redis or the database is down"),
+    STARTUP("Startup needs no Redis, and no database unless it changes the schema"),
     MISSING_SCHEMA("A missing schema is reported at startup"),
     INVALID_ANNOTATION("An invalid annotation is reported at startup"),
-    FENCING_REQUIRED("A method that cannot be fenced can be forbidden"),
+    FENCING_REQUIRED("Required fencing rejects locked writes while the schema is missing"),
     READINESS("An outage of the lock store shows in the health check"),
     JOB_OUTAGE("A job waits for the lock store and the database"),
     SCHEDULE_OFF("With the schedule off, each direct call of a job runs");
