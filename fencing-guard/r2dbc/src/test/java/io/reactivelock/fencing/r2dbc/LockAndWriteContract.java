@@ -14,7 +14,6 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.testservers.ReplyDelay;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
-import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -23,7 +23,6 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
-import reactor.core.scheduler.Schedulers;
 
 /** The whole path: acquire, advance, work and release. */
 public abstract class WithLockContract<D extends GuardDatabase> extends GuardContract<D> {
