@@ -40,6 +40,21 @@ class GuaranteesPageTest {
                         .toList());
     }
 
+    @Test
+    void scenariosUseEachGuaranteeAndDifference() throws IOException {
+        StringBuilder sources = new StringBuilder();
+        try (Stream<Path> files = Files.walk(Path.of("src/main/java"))) {
+            for (Path file : files.filter(Files::isRegularFile).toList()) {
+                sources.append(Files.readString(file));
+            }
+        }
+
+        assertThat(Guarantee.values())
+                .allMatch(guarantee -> sources.indexOf("@Scenario(Guarantee." + guarantee + ")") >= 0);
+        assertThat(Difference.values())
+                .allMatch(difference -> sources.indexOf("has(Difference." + difference + ")") >= 0);
+    }
+
     private static String row(String title, Stream<String> cells) {
         return cells.collect(joining(" | ", "| " + title + " | ", " |\n"));
     }
