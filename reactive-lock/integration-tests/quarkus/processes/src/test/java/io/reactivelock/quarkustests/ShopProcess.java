@@ -5,18 +5,14 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.reactivelock.testservers.Ports;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -27,37 +23,25 @@ final class ShopProcess implements AutoCloseable {
     private static final String HOST = "127.0.0.1";
 
     private final BlockingQueue<HttpExchange> payments = new LinkedBlockingQueue<>();
-    private final int port = Ports.free();
     private final HttpServer paymentService;
-    private final Path log;
-    private final Process process;
+    private final QuarkusApplication shop;
 
     ShopProcess(String application, Map<String, String> settings) throws IOException {
         paymentService = HttpServer.create(new InetSocketAddress(HOST, 0), 0);
         paymentService.createContext("/", payments::add);
         paymentService.start();
-        log = Files.createDirectories(Path.of("target/surefire-reports")).resolve(application + "-" + port + ".log");
-        List<String> command = new ArrayList<>(List.of(
-                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
-                "-XX:TieredStopAtLevel=1",
-                "-XX:+UseSerialGC",
-                "-Dquarkus.http.host=" + HOST,
-                "-Dquarkus.http.port=" + port,
-                "-Dshop.payment-port=" + paymentService.getAddress().getPort()));
-        settings.forEach((key, value) -> command.add("-D" + key + "=" + value));
-        command.addAll(List.of("-jar", "../" + application + "/target/quarkus-app/quarkus-run.jar"));
-        process = new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
-        Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
+        Map<String, String> all = new HashMap<>(settings);
+        all.put("shop.payment-port", String.valueOf(paymentService.getAddress().getPort()));
+        shop = new QuarkusApplication(application, all);
     }
 
-    void awaitStartup() throws IOException {
-        await().atMost(TIMEOUT).until(() -> !process.isAlive() || Files.readString(log).contains("Installed features"));
-        assertThat(Files.readString(log)).contains("Installed features");
+    void awaitStartup() {
+        assertThat(shop.awaitStartup().isRunning()).as(shop::log).isTrue();
     }
 
     /** Sends a request to {@code Checkout}, and does not wait for the response. */
     Sale request(String method, String sku) throws IOException {
-        Socket socket = new Socket(HOST, port);
+        Socket socket = new Socket(HOST, shop.port);
         socket.setSoTimeout((int) TIMEOUT.toMillis());
         String request = "POST /checkout/" + method + "/" + sku + " HTTP/1.1\r\nHost: shop\r\nContent-Length: 0\r\n\r\n";
         socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
@@ -69,7 +53,7 @@ final class ShopProcess implements AutoCloseable {
         long start = System.nanoTime();
         Sale sale = request(method, sku);
         while (!sale.awaitRead()) {
-            assertThat(sale.status()).as("see %s", log).isIn(409, 503);
+            assertThat(sale.status()).as("see %s", shop.logFile).isIn(409, 503);
             assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(TIMEOUT);
             sale = request(method, sku);
         }
@@ -77,12 +61,12 @@ final class ShopProcess implements AutoCloseable {
     }
 
     void signal(String name) throws IOException, InterruptedException {
-        assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + process.pid()).start().waitFor()).isZero();
+        assertThat(new ProcessBuilder("sh", "-c", "kill -" + name + " " + shop.process.pid()).start().waitFor()).isZero();
     }
 
     @Override
     public void close() {
-        process.destroyForcibly().onExit().join();
+        shop.close();
         paymentService.stop(0);
     }
 
@@ -97,7 +81,7 @@ final class ShopProcess implements AutoCloseable {
 
         /** Returns true once the sale holds the lock and has read its item, or false if it fails before that. */
         boolean awaitRead() {
-            await("a payment or a response; see " + log).atMost(TIMEOUT).until(() -> !payments.isEmpty() || socket.getInputStream().available() > 0);
+            await("a payment or a response; see " + shop.logFile).atMost(TIMEOUT).until(() -> !payments.isEmpty() || socket.getInputStream().available() > 0);
             payment = payments.poll();
             return payment != null;
         }
