@@ -5,6 +5,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.redis.RedisLockBackend;
+import java.time.Duration;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -19,7 +20,8 @@ public class Shop {
         R2dbcFencingGuard guard = R2dbcFencingGuard.create(ConnectionFactories.get(database));
         guard.createSchema().block();   // creates the guard's tables if they are missing
 
-        Mono<Long> sale = guard.lockAndWrite(locks, LockRequest.of("item:42"), connection -> sell(connection));
+        LockRequest request = LockRequest.of("item:42").maxHold(Duration.ofMinutes(5));   // stops work that hangs
+        Mono<Long> sale = guard.lockAndWrite(locks, request, connection -> sell(connection));
 
         System.out.println("Sold: " + sale.block());   // a WebFlux handler would return the Mono instead
         locks.close().block();

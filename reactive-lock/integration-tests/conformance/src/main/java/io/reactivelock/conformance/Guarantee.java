@@ -8,7 +8,7 @@ public enum Guarantee {
     FRESH_READ("A holder reads the latest data"),
     REENTRANCY("A reentrant call shares its caller's lease"),
     ROLLBACK("Failed or cancelled work is rolled back"),
-    LOSS("A lost lease stops the work and its statement"),
+    LOSS("A lost lease fails the call, rolls back and stops its statement"),
     UNKNOWN_OUTCOME("A commit that may have succeeded is reported as unknown"),
     DEAD_CONNECTION("A dead connection ends the call"),
     PAUSED_HOLDER("A paused holder loses its row locks"),
