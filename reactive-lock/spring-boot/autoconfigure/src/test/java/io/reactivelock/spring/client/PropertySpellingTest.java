@@ -50,6 +50,7 @@ class PropertySpellingTest {
             "reactive-lock.enabled",
             "reactive-lock.fencing.enabled",
             "reactive-lock.fencing.transactions",
+            "reactive-lock.hibernate.bypass-cache",
             "reactive-lock.mdc.enabled",
             "reactive-lock.web.problem-details");
 
