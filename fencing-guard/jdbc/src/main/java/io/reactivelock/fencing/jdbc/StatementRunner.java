@@ -51,7 +51,7 @@ record StatementRunner(
     Object execute(@Nullable Statement running, List<String> sql, boolean isBatch, Invocation call)
             throws SQLException {
         if (writes.isWatching()) {
-            writes.before(classifyOnAnyDriver(sql, isBatch));
+            writes.before(classifyOnAnyDriver(sql, isBatch), sql);
         }
         List<BoundLease> leases = checkout.leases().current();
         if (transactions.current() == null && leases.isEmpty()) {
@@ -80,7 +80,7 @@ record StatementRunner(
     @Nullable
     Object executeWithoutSql(UserStatement effect, Invocation call) throws SQLException {
         if (writes.isWatching()) {
-            writes.before(effect);
+            writes.before(effect, List.of());
         }
         List<BoundLease> leases = checkout.leases().current();
         if (transactions.current() == null

@@ -2,9 +2,11 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.WriteFencing;
 import io.reactivelock.fencing.internal.text.StatementKind;
+import io.reactivelock.fencing.internal.text.StatementText;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.shared.internal.HiddenPart;
 import java.sql.SQLException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,12 +25,18 @@ record WriteDetector(Checkout checkout, @Nullable Policy policy) {
         return !checkout.leases().suspended().isEmpty();
     }
 
-    /** Fences or rejects a write. A call of a function or procedure may only read, so it is never rejected. */
-    void before(UserStatement statement) throws SQLException {
+    /**
+     * Fences or rejects a write. A call of a function or procedure may only read, so it is never rejected.
+     *
+     * @param sql the statement's SQL strings, which tell MySQL's DDL from a procedure call
+     */
+    void before(UserStatement statement, List<String> sql) throws SQLException {
         if (policy == null || !statement.mayWrite()) {
             return;
         }
-        boolean isCertain = statement.has(StatementKind.WRITE) || statement.has(StatementKind.MAINTENANCE);
+        boolean isCertain = statement.has(StatementKind.WRITE)
+                || statement.has(StatementKind.MAINTENANCE)
+                || sql.stream().anyMatch(StatementText::startsWithWrite);
         String rejection = policy.rejection();
         if (rejection != null) {
             if (isCertain && !isInReadOnlyTransaction()) {

@@ -36,7 +36,7 @@ import reactor.util.context.ContextView;
  * ----------------------------------------------------  --------------------------------------------------------
  * held                                                  unless its fence here is missing or lower, which means
  *                                                       that the pool has routed the advance to another database
- * lost                                                  always
+ * lost                                                  unless such a fence was found while it was held
  * released                                              only if a lease of the write itself has ended too. The
  *                                                       write is then no task with a lock of its own, but part
  *                                                       of work that has escaped a cancellation

@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.text;
 
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -48,12 +49,20 @@ public final class StatementText {
     private static final Pattern GUARD_NAME = Pattern.compile(
             "(?<=\\b(?:FROM|UPDATE|INTO|ONLY|CAST\\(NULL AS) )(?=fencing_guard(?:_operation)?\\b)|(?<![\\w.@])(?=fencing_guard3?_\\w++\\()");
 
+    private static final Set<String> WRITE_VERBS = Set.of(
+            "insert", "update", "delete", "merge", "replace", "truncate", "load", "create", "alter", "rename", "drop");
+
     private StatementText() {}
 
     /** Returns the first word in lower case, or an empty string if {@link #VERB} finds none. */
     public static String verb(String sql) {
         Matcher start = VERB.matcher(sql);
         return start.lookingAt() ? start.group(1).toLowerCase(Locale.ROOT) : "";
+    }
+
+    /** Returns whether the first word alone shows that a statement changes data or a table, on any server. */
+    public static boolean startsWithWrite(String sql) {
+        return WRITE_VERBS.contains(verb(sql));
     }
 
     /** Returns whether a pattern matches right after the first word. */

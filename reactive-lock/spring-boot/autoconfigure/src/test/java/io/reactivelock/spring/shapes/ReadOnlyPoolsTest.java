@@ -94,6 +94,15 @@ class ReadOnlyPoolsTest {
         assertThat(bare.sold("plain", sku)).isZero();
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void rejectsTruncateOnAnUnfencedMySqlTarget(Api api) {
+        application.start(api, Site.sharedOnMySql("main"), Site.create(MySqlServer.shared()), Access.ROUTED, REQUIRED);
+
+        assertThatThrownBy(() -> application.run(sku, false, null, "TRUNCATE TABLE plain"))
+                .hasStackTraceContaining("the pool 'second' is not fenced");
+    }
+
     @Test
     void warnsOfAFlaggedPoolWithoutPrivilegesAndRejectsItsWrites(CapturedOutput output) {
         Site main = Site.create().withGuard();

@@ -13,7 +13,6 @@ import io.r2dbc.spi.Wrapped;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.text.StatementText;
 import java.time.Duration;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 
@@ -25,11 +24,8 @@ import org.reactivestreams.Publisher;
  *     otherwise run in auto-commit mode
  */
 record ReadOnlyConnection(Connection delegate, @Nullable String rejection) implements Connection, Wrapped<Connection> {
-    private static final Set<String> WRITE_VERBS =
-            Set.of("insert", "update", "delete", "merge", "replace", "truncate", "create", "alter", "drop");
-
     private String requireNoWrite(String sql) {
-        if (rejection != null && WRITE_VERBS.contains(StatementText.verb(sql))) {
+        if (rejection != null && StatementText.startsWithWrite(sql)) {
             throw new FencingGuardException(FencingGuardException.Kind.PERMANENT, rejection, null);
         }
         return sql;
@@ -52,7 +48,12 @@ record ReadOnlyConnection(Connection delegate, @Nullable String rejection) imple
 
     @Override
     public Publisher<Void> beginTransaction() {
-        return delegate.beginTransaction();
+        return beginTransaction(new TransactionDefinition() {
+            @Override
+            public <T> @Nullable T getAttribute(Option<T> option) {
+                return null;
+            }
+        });
     }
 
     @Override
