@@ -63,8 +63,13 @@ record UniCall(
         });
     }
 
-    /** Hibernate Reactive needs the event loop, so with it, a method must declare that it blocks. */
-    private static boolean mayBlock(LockedMethod method) {
+    /** Hibernate Reactive needs the event loop. With it, a method must declare that it blocks, and open no session. */
+    static boolean mayBlock(LockedMethod method) {
+        if (Stream.of("WithTransaction", "WithSession", "WithSessionOnDemand")
+                .anyMatch(name -> method.annotation("io.quarkus.hibernate.reactive.panache.common." + name)
+                        .isPresent())) {
+            return false;
+        }
         return !Feature.present().contains(Feature.HIBERNATE_REACTIVE)
                 || method.transactionType().isPresent()
                 || Stream.of("Blocking", "RunOnVirtualThread")
