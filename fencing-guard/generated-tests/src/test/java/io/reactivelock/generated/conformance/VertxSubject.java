@@ -54,15 +54,13 @@ final class VertxSubject implements Subject {
         return new Call(result, () -> {});
     }
 
-    /** The work of {@code lockAndWrite} gets no lease, which a reentrant call would need. */
     private Future<Void> run(Write write, VertxLockClient client) {
         List<LockRequest> requests = write.requests();
         return switch (write.mode()) {
             case PLAIN -> work(write, pool, client);
             case UNFENCED -> client.withLock(requests.get(0), lease -> work(write, pool, client.within(lease)));
             case TRANSACTION -> pool.withTransaction(connection -> work(write, connection, client));
-            default ->
-                usesOneCall && !write.reenters() ? inOneCall(write, requests, client) : nested(write, requests, client);
+            default -> usesOneCall ? inOneCall(write, requests, client) : nested(write, requests, client);
         };
     }
 

@@ -422,6 +422,16 @@ abstract class DataSourceContract {
         return true;
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void aLossDuringTheCommitKeepsTheResult(Threads threads) throws Exception { // W2
+        TcpProxy proxy = useProxy();
+        Future<String> result = commitWithoutReply(threads, proxy);
+        proxy.releaseReplies();
+
+        assertThat(result.get()).isEqualTo("sold");
+    }
+
     @Test
     void aLossDoesNotHideAnUnknownOutcome() throws Exception { // E9, W2
         TcpProxy proxy = useProxy();

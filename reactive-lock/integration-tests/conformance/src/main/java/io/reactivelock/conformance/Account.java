@@ -76,10 +76,8 @@ final class Account {
                 .get(0);
     }
 
-    /** Returns how far the fence is above the previous holder's token, or 0 if there is none. */
-    long fence() {
-        FencingToken highest = bank.guard.highestToken(name).block(Patience.LIMIT);
-        return highest == null ? 0 : highest.value() - predecessor.value();
+    boolean hasFence() {
+        return bank.guard.highestToken(name).block(Patience.LIMIT) != null;
     }
 
     boolean isLocked() {

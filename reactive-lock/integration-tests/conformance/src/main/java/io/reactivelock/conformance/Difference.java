@@ -23,6 +23,7 @@ import java.util.Set;
 public enum Difference {
     UNCOMMITTED_ADVANCE("Uncommitted advance", Guarantee.OUTER_LOCK, REACTOR, VERTX),
     EXPLICIT_TOKENS("Explicit tokens", Guarantee.OUTER_LOCK, VERTX_WITH_LOCK),
+    NO_LEASE("No lease", Guarantee.REENTRANCY, VERTX),
     NO_CANCELLATION("No cancellation", Guarantee.ROLLBACK, VERTX, VERTX_WITH_LOCK),
     STATEMENT_CONTINUES("Running statement", Guarantee.LOSS, QUARKUS_ORM),
     KEEPS_RESULT("Late loss", Guarantee.UNKNOWN_OUTCOME, JDBC, JDBC_WITH_GUARD, SPRING_BLOCKING, QUARKUS_ORM),

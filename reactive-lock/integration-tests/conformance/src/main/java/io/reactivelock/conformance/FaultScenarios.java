@@ -39,9 +39,12 @@ public interface FaultScenarios {
     default void lossCancelsTheRunningStatement() throws SQLException { // B7, W2
         Account account = scene().knownAccount();
         Account blocked = scene().newAccount();
+        // InnoDB would end the wait by itself after 50 s.
+        Step waitLong =
+                scene().fixture.bank.isPostgres() ? Session::proceed : execute("SET innodb_lock_wait_timeout = 3600");
         Call holder;
         try (RowLock row = blocked.lockRow()) {
-            holder = scene().call(locked(account, account.deposit(), execute(blocked.depositSql(1))));
+            holder = scene().call(locked(account, account.deposit(), waitLong, execute(blocked.depositSql(1))));
             row.awaitWaiter();
 
             scene().fixture.endLease(account);
@@ -129,14 +132,16 @@ public interface FaultScenarios {
     default void pausedHolderLosesItsRowLocks() throws SQLException { // E13
         Account account = scene().knownAccount();
         Pause pause = scene().pause();
-        Call holder = scene().call(Write.of(Mode.SHORT_LEASE, account, account.deposit(), pause));
         // On a slow machine, the short lease can end before the pause.
-        boolean isPaused = pause.isReachedBy(holder);
+        Call holder = Patience.polling()
+                .until(
+                        () -> scene().call(Write.of(Mode.SHORT_LEASE, account, account.deposit(), pause)),
+                        pause::isReachedBy);
         scene().fixture.proxy.holdRequests();
 
         account.advanceForSuccessor();
         if (scene().has(Difference.KEEPS_ROW_LOCKS)) {
-            assertThat(account.isRowLocked()).isEqualTo(isPaused);
+            assertThat(account.isRowLocked()).isTrue();
         } else {
             Patience.until("the row is free", () -> !account.isRowLocked());
         }

@@ -105,7 +105,7 @@ public interface FencingScenarios {
         account.takeOver();
         account.ageFence();
         cleanUp();
-        assertThat(account.fence()).isZero();
+        assertThat(account.hasFence()).isFalse();
         pause.resume();
 
         holder.failure().isInstanceOf(FencingException.class);
@@ -127,8 +127,8 @@ public interface FencingScenarios {
             pause.resume();
 
             holder.succeeds();
-            assertThat(unused.fence()).isZero();
-            assertThat(account.fence()).isPositive();
+            assertThat(unused.hasFence()).isFalse();
+            assertThat(account.hasFence()).isTrue();
         }
     }
 
@@ -215,16 +215,17 @@ public interface FencingScenarios {
 
     @Scenario(Guarantee.ENFORCED_TABLE)
     default void enforcedTableAcceptsOnlyTheHolder() { // E17
-        Account account = scene().knownAccount();
-        Step book = execute("INSERT INTO ledger VALUES ('" + account.name() + "')");
+        for (Account account : scene().knownAndNewAccount()) {
+            Step book = execute("INSERT INTO ledger VALUES ('" + account.name() + "')");
 
-        scene().call(Write.unlocked(Mode.TRANSACTION, book)).failure();
-        scene().call(locked(scene().knownAccount(), book)).failure();
-        boolean isAccepted = scene().call(locked(account, book)).hasSucceeded();
+            scene().call(Write.unlocked(Mode.TRANSACTION, book)).failure();
+            scene().call(locked(scene().knownAccount(), book)).failure();
+            boolean isAccepted = scene().call(locked(account, book)).hasSucceeded();
 
-        assertThat(isAccepted).isNotEqualTo(scene().has(Difference.NO_ENFORCED_TABLES));
-        assertThat(scene().fixture.bank.execute("SELECT 1 FROM ledger WHERE account = '" + account.name() + "'"))
-                .hasSize(isAccepted ? 1 : 0);
+            assertThat(isAccepted).isNotEqualTo(scene().has(Difference.NO_ENFORCED_TABLES));
+            assertThat(scene().fixture.bank.execute("SELECT 1 FROM ledger WHERE account = '" + account.name() + "'"))
+                    .hasSize(isAccepted ? 1 : 0);
+        }
     }
 
     /**

@@ -61,7 +61,7 @@ public abstract class GuardContract extends WriteContract {
             scene().call(new Write(Mode.FENCED, List.of("alias of " + account.name()), List.of(account.deposit())))
                     .succeeds();
 
-            assertThat(account.fence()).isPositive();
+            assertThatThrownBy(account::tryDepositOfPredecessor).isInstanceOf(StaleTokenException.class);
         }
     }
 

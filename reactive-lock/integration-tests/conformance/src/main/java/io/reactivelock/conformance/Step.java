@@ -9,20 +9,17 @@ public interface Step {
     /** Returns the result of one of the session's methods, so that it has the type that the session composes. */
     Object runIn(Session<?> session);
 
-    /** Takes the work's own lock again. */
-    record Reenter(Write write) implements Step {
-        @Override
-        public Object runIn(Session<?> session) {
-            return session.reenter(write);
-        }
-    }
-
     static Step execute(String sql) {
         return session -> session.execute(sql);
     }
 
     static Step call(Write nested) {
         return session -> session.call(nested);
+    }
+
+    /** Takes the work's own lock again. */
+    static Step reenter(Write nested) {
+        return session -> session.reenter(nested);
     }
 
     static Step fail(RuntimeException error) {

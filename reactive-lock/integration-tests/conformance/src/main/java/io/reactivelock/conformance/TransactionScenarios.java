@@ -4,10 +4,12 @@ import static io.reactivelock.conformance.Account.SUCCESSORS_DEPOSIT;
 import static io.reactivelock.conformance.Step.call;
 import static io.reactivelock.conformance.Step.fail;
 import static io.reactivelock.conformance.Step.observe;
+import static io.reactivelock.conformance.Step.reenter;
 import static io.reactivelock.conformance.Write.locked;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.LockTimeoutException;
 import io.reactivelock.conformance.Write.Mode;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.StaleTokenException;
@@ -24,12 +26,18 @@ public interface TransactionScenarios {
     @Scenario(Guarantee.REENTRANCY)
     default void workReentersItsOwnLock() { // A15
         for (Account account : scene().knownAndNewAccount()) {
-            Write write = locked(account, account.deposit(), new Step.Reenter(locked(account, account.deposit())));
+            Write write = locked(account, account.deposit(), reenter(locked(account, account.deposit())));
 
-            scene().call(write).succeeds();
-            scene().call(Write.of(Mode.UNFENCED, account, call(write))).succeeds();
+            if (scene().has(Difference.NO_LEASE)) {
+                scene().call(locked(account, reenter(Write.of(Mode.SHORT_WAIT, account))))
+                        .failure()
+                        .isInstanceOf(LockTimeoutException.class);
+            } else {
+                scene().call(write).succeeds();
+                scene().call(Write.of(Mode.UNFENCED, account, call(write))).succeeds();
+            }
 
-            assertThat(account.balance()).isEqualTo(4);
+            assertThat(account.balance()).isEqualTo(scene().has(Difference.NO_LEASE) ? 0 : 4);
             account.awaitRelease();
         }
     }

@@ -55,9 +55,4 @@ public record Write(Mode mode, List<String> locks, List<Step> steps) {
                 .map(request -> mode == Mode.MINIMUM_HOLD ? request.holdAtLeast(leaseTime) : request)
                 .toList();
     }
-
-    /** Returns whether a step takes one of this call's locks again, inside its transaction. */
-    public boolean reenters() {
-        return steps.stream().anyMatch(Step.Reenter.class::isInstance);
-    }
 }

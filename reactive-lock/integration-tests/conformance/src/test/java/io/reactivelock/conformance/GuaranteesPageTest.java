@@ -51,8 +51,7 @@ class GuaranteesPageTest {
 
         assertThat(Guarantee.values())
                 .allMatch(guarantee -> sources.indexOf("@Scenario(Guarantee." + guarantee + ")") >= 0);
-        assertThat(Difference.values())
-                .allMatch(difference -> sources.indexOf("has(Difference." + difference + ")") >= 0);
+        assertThat(Difference.values()).allMatch(difference -> sources.indexOf("Difference." + difference + ")") >= 0);
     }
 
     private static String row(String title, Stream<String> cells) {
