@@ -4,6 +4,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.TransactionDefinition;
 import io.r2dbc.spi.ValidationDepth;
+import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.OptionalSteps;
@@ -219,7 +220,7 @@ final class FencedR2dbcConnection {
     }
 
     /**
-     * Stops a statement that would delay a framework's rollback after the end of a lease, and keep its row locks. The
+     * Stops a statement that would delay a framework's rollback after the loss of a lease, and keep its row locks. The
      * connection is then discarded at its close, because a late cancel request could hit another user's statement. (B7)
      */
     private Mono<Void> stopLostWork() {
@@ -229,8 +230,14 @@ final class FencedR2dbcConnection {
                 || !leases.hasEnded()) {
             return Mono.empty();
         }
-        controller.markSuspect();
-        return controller.stopStatement();
+        // The lease of a cancelled call has ended too, but its statement may finish.
+        return controller
+                .failIfLeaseLost()
+                .takeUntilOther(controller.barrier().close())
+                .onErrorResume(LeaseLostException.class, lost -> {
+                    controller.markSuspect();
+                    return controller.stopStatement();
+                });
     }
 
     /** Emits false once closed, because r2dbc-mariadb 1.4 reports a connection as valid until the server closes it. */
