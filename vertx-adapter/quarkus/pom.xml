@@ -18,7 +18,6 @@
     <!-- the versions of Quarkus -->
     <netty.version>${quarkus-lts.netty.version}</netty.version>
     <mutiny.version>${quarkus-lts.mutiny.version}</mutiny.version>
-    <agroal-api.version>3.0.1</agroal-api.version>
     <hibernate-orm.version>7.2.14.Final</hibernate-orm.version>
     <persistence-api.version>3.2.0</persistence-api.version>
     <cron-utils.version>9.2.1</cron-utils.version>
@@ -172,7 +171,7 @@
     <dependency>
       <groupId>io.agroal</groupId>
       <artifactId>agroal-api</artifactId>
-      <version>${agroal-api.version}</version>
+      <version>${quarkus-lts.agroal.version}</version>
       <scope>provided</scope>
       <exclusions><exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion></exclusions>
     </dependency>
