@@ -6,7 +6,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.FencingGuardException;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
@@ -109,20 +108,15 @@ final class Account {
     }
 
     private boolean tryDeposit(FencingToken token) throws SQLException {
-        try {
-            bank.impatientGuard.advance(name, token).block(Patience.LIMIT);
-        } catch (FencingGuardException e) {
-            if (e.isTransient()) {
-                return false;
-            }
-            throw e;
+        if (!bank.tryAdvance(name, token)) {
+            return false;
         }
         depositWith(token);
         return true;
     }
 
     private void depositWith(FencingToken token) throws SQLException {
-        bank.guard.write(name, token, connection -> Bank.execute(connection, depositSql(SUCCESSORS_DEPOSIT)));
+        bank.guard.write(name, token, connection -> Database.execute(connection, depositSql(SUCCESSORS_DEPOSIT)));
     }
 
     RowLock lockRow() throws SQLException {

@@ -2,9 +2,15 @@ package io.reactivelock.conformance;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.testservers.MySqlDatabase;
+import io.reactivelock.testservers.PostgresServer;
 
 /** The location and the credentials of a database. */
 public record Address(Server server, String host, int port, String database, String username, String password) {
+    public static Address of(PostgresServer server, String database) {
+        String password = server.password().isEmpty() ? "unused" : server.password();
+        return new Address(Server.POSTGRESQL, server.host(), server.port(), database, server.username(), password);
+    }
+
     public String jdbcUrl() {
         return server == Server.POSTGRESQL
                 ? "jdbc:postgresql://%s:%d/%s?user=%s&password=%s".formatted(host, port, database, username, password)

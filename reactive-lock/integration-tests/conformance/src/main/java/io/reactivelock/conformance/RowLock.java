@@ -9,27 +9,27 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /** An open transaction that has locked a row, so that a scenario can stop the subject in the middle of a statement. */
-final class RowLock implements AutoCloseable {
+public final class RowLock implements AutoCloseable {
     /** InnoDB refreshes its list of transactions only if nobody has read it for 100 ms. */
     private static final Duration POLL_INTERVAL = Duration.ofMillis(150);
 
-    private final Bank bank;
+    private final Database database;
     private final Connection connection;
     private final String waitersQuery;
 
-    RowLock(Bank bank, String table, String condition) throws SQLException {
-        this.bank = bank;
-        this.connection = bank.pool.getConnection();
+    public RowLock(Database database, String table, String condition) throws SQLException {
+        this.database = database;
+        this.connection = database.pool.getConnection();
         connection.setAutoCommit(false);
-        Bank.execute(connection, "SELECT 1 FROM " + table + " WHERE " + condition + " FOR UPDATE");
-        long session = Bank.execute(connection, bank.sessionQuery()).get(0);
+        Database.execute(connection, "SELECT 1 FROM " + table + " WHERE " + condition + " FOR UPDATE");
+        long session = Database.execute(connection, database.sessionQuery()).get(0);
         // Scenarios run side by side only on PostgreSQL.
-        this.waitersQuery = bank.isPostgres()
+        this.waitersQuery = database.isPostgres()
                 ? "SELECT pid FROM pg_stat_activity WHERE " + session + " = ANY (pg_blocking_pids(pid))"
                 : "SELECT trx_mysql_thread_id FROM information_schema.innodb_trx WHERE trx_state = 'LOCK WAIT'";
     }
 
-    void awaitWaiter() {
+    public void awaitWaiter() {
         awaitWaiters("a statement waits for the row", sessions -> !sessions.isEmpty());
     }
 
@@ -37,7 +37,7 @@ final class RowLock implements AutoCloseable {
     void terminateWaiters(Call call, int limit) {
         Set<Long> terminated = new HashSet<>();
         awaitWaiters("the call ends or tries again", sessions -> {
-            sessions.stream().filter(terminated::add).forEach(bank::terminate);
+            sessions.stream().filter(terminated::add).forEach(database::terminate);
             return call.result().isDone() || terminated.size() >= limit;
         });
     }
@@ -51,7 +51,7 @@ final class RowLock implements AutoCloseable {
                 .alias(description)
                 .pollDelay(POLL_INTERVAL)
                 .pollInterval(POLL_INTERVAL)
-                .until(() -> bank.execute(waitersQuery), condition);
+                .until(() -> database.execute(waitersQuery), condition);
     }
 
     @Override

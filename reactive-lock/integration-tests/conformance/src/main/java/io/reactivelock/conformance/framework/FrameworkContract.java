@@ -5,17 +5,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.util.Throwables.getStackTrace;
 
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.conformance.Difference;
 import io.reactivelock.conformance.EntryPoint;
 import io.reactivelock.conformance.Expectations;
 import io.reactivelock.conformance.Guarantee;
 import io.reactivelock.conformance.Patience;
+import io.reactivelock.conformance.RowLock;
 import io.reactivelock.conformance.Scenario;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
-import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -214,22 +215,17 @@ public abstract class FrameworkContract {
      */
     private void assertFenced(Application shop) throws SQLException {
         int before = sold();
-        assertThat(servers.execute("SELECT count(*) FROM fencing_guard WHERE resource = 'stock'"))
-                .isOne();
-        try (Connection blocker = servers.pool.getConnection();
-                Statement sql = blocker.createStatement()) {
-            blocker.setAutoCommit(false);
-            sql.execute("SELECT FROM stock FOR UPDATE");
-            CompletableFuture<?> sale = shop.sell();
-            eventually(() -> assertThat(servers.execute("SELECT count(*) FROM pg_stat_activity"
-                            + " WHERE datname = current_database() AND wait_event_type = 'Lock'"))
-                    .isPositive());
-            boolean isTakenOver = servers.tryTakeOver("stock");
-            blocker.rollback();
-
-            assertThat(Patience.outcome(sale) != null).as("the sale fails").isEqualTo(isTakenOver);
-            assertThat(sold()).isEqualTo(isTakenOver ? before : before + 1);
+        assertThat(servers.direct.execute("SELECT 1 FROM fencing_guard WHERE resource = 'stock'"))
+                .hasSize(1);
+        CompletableFuture<?> sale;
+        boolean isTakenOver;
+        try (RowLock row = new RowLock(servers.direct, "stock", "sku = 'apple'")) {
+            sale = shop.sell();
+            row.awaitWaiter();
+            isTakenOver = servers.direct.tryAdvance("stock", new FencingToken(1L << 60, new Holder(1, 1)));
         }
+        assertThat(Patience.outcome(sale) != null).as("the sale fails").isEqualTo(isTakenOver);
+        assertThat(sold()).isEqualTo(isTakenOver ? before : before + 1);
     }
 
     private Application start(String... settings) {
@@ -258,7 +254,7 @@ public abstract class FrameworkContract {
     }
 
     private int sold() {
-        return servers.execute("SELECT sold FROM stock");
+        return servers.direct.execute("SELECT sold FROM stock").get(0).intValue();
     }
 
     private static void disconnect(TcpProxy proxy) {
