@@ -9,13 +9,20 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.parallel.ResourceAccessMode;
 import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.ResourceLockTarget;
+import org.junit.jupiter.params.Parameter;
 
 /** The scenarios of a locked write. On PostgreSQL, those with a fixture of their own may run concurrently. */
 @ResourceLock(value = FencingScenarios.FLOOR, mode = ResourceAccessMode.READ, target = ResourceLockTarget.CHILDREN)
 public abstract class WriteContract implements FencingScenarios, TransactionScenarios, FaultScenarios {
+    @Parameter
+    private @Nullable EntryPoint entryPoint;
+
     private @Nullable Scene scene;
 
-    protected abstract EntryPoint entryPoint();
+    /** Returns the argument of a parameterized class. Any other test class overrides this. */
+    protected EntryPoint entryPoint() {
+        return requireNonNull(entryPoint);
+    }
 
     /** Returns a new fixture on the server that the test class names with {@link On}. */
     protected Fixture fixture() {

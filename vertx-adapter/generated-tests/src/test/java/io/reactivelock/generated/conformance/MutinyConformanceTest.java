@@ -10,7 +10,6 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
-import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
@@ -18,17 +17,9 @@ class MutinyConformanceTest {
     @ParameterizedClass
     @EnumSource(names = {"MUTINY", "MUTINY_WITH_LOCK"})
     abstract static class Runner extends GuardContract {
-        @Parameter
-        EntryPoint entryPoint;
-
-        @Override
-        protected EntryPoint entryPoint() {
-            return entryPoint;
-        }
-
         @Override
         protected Subject open(Environment environment) {
-            return new MutinySubject(environment, entryPoint == EntryPoint.MUTINY);
+            return new MutinySubject(environment, entryPoint() == EntryPoint.MUTINY);
         }
     }
 
