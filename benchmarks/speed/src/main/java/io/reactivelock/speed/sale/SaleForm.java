@@ -19,6 +19,7 @@ public enum SaleForm {
 
     VERTX_REDISSON(Stack.VERTX, "Vert.x, Redisson", VertxCheckout::redisson),
     VERTX(Stack.VERTX, "Vert.x, lockAndWrite", VertxCheckout::lockAndWrite),
+    MUTINY(Stack.VERTX, "Mutiny, lockAndWrite", VertxCheckout::mutiny),
     SPRING_REDISSON(Stack.SPRING, "Spring, Redisson", SpringCheckouts::redisson),
     SPRING(Stack.SPRING, "Spring, @Locked", SpringCheckouts::locked),
     ENFORCED(Stack.SPRING, "Spring, enforced table", SpringCheckouts::enforced),

@@ -1,15 +1,19 @@
 package io.reactivelock.speed.sale;
 
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
+import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.pgguard.VertxFencingGuard;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.speed.subject.Redisson;
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.vertx.VertxLockClient;
+import io.smallrye.mutiny.Uni;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.mutiny.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.SqlClient;
@@ -26,7 +30,7 @@ import org.redisson.api.RLock;
 import org.redisson.api.RedissonClient;
 
 /**
- * Sales on one event loop, with the Vert.x client for the database.
+ * Sales on one event loop, with the Vert.x client for the database or its Mutiny API.
  *
  * @param context the event loop; its Vertx and pool close with this checkout
  * @param sale sells an item
@@ -65,6 +69,21 @@ record VertxCheckout(Context context, Function<Order, Future<?>> sale, Runnable 
                 () -> locks.close().await());
     }
 
+    static Checkout mutiny(Servers servers) {
+        Vertx vertx = Vertx.vertx();
+        MutinyLockClient locks = MutinyLockClient.create(RedisLockBackend.create(servers.redis()));
+        locks.connect().await().indefinitely();
+        MutinyFencingGuard guard =
+                MutinyFencingGuard.create(io.vertx.mutiny.sqlclient.Pool.newInstance(pool(vertx, servers)));
+        ItemTable.Sql sql = ItemTable.PLAIN.sql(servers.product());
+        Function<Order, Future<?>> sale = order ->
+                Future.future(sold -> guard.lockAndWrite(locks, order.request(), tx -> sell(tx, sql, order.item()))
+                        .subscribe()
+                        .with(sold::complete, sold::fail));
+        return new VertxCheckout(
+                vertx.getOrCreateContext(), sale, () -> locks.close().await().indefinitely());
+    }
+
     private static Pool pool(Vertx vertx, Servers servers) {
         URI uri = servers.databaseUri(); // its query has options that only R2DBC and JDBC know
         SqlConnectOptions options = SqlConnectOptions.fromUri(
@@ -79,6 +98,12 @@ record VertxCheckout(Context context, Function<Order, Future<?>> sale, Runnable 
                 .map(rows -> rows.iterator().next().getLong(0))
                 .compose(stock -> tx.preparedQuery(sql.write()).execute(Tuple.of(stock - 1, item)))
                 .map(SqlResult::rowCount);
+    }
+
+    /** The bindings for Vert.x 4 cannot run a query on Vert.x 5, so the statements use the underlying connection. */
+    private static Uni<Integer> sell(SqlConnection tx, ItemTable.Sql sql, int item) {
+        return Uni.createFrom()
+                .emitter(sold -> sell(tx.getDelegate(), sql, item).onComplete(sold::complete, sold::fail));
     }
 
     @Override
