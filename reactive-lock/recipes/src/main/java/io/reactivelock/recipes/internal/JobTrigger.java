@@ -251,9 +251,9 @@ public final class JobTrigger {
         return window.remaining();
     }
 
-    /** Repeats an idempotent step of the running work after transient failures, with the trigger's pause and time. */
+    /** Repeats an idempotent step of the running work after transient failures, in the time that is left. */
     public <T> Mono<T> retry(Supplier<Mono<T>> step) {
-        return window.retryWithoutWarning(step);
+        return window.retryInWork(step);
     }
 
     /**

@@ -7,7 +7,6 @@ import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.time.temporal.ChronoUnit;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Exceptions;
@@ -20,6 +19,8 @@ import reactor.util.retry.Retry;
  * an attempt has found the lock held. (I14)
  */
 final class RetryWindow {
+    private static final Duration MAX_PAUSE_IN_WORK = Duration.ofSeconds(1);
+
     private final ScheduledJob job;
     private final Duration length;
     private final Duration pause;
@@ -90,18 +91,12 @@ final class RetryWindow {
 
     /** Returns whether a retry can help against a failure. If so, remembers the failure, and logs the first one. */
     boolean accepts(Throwable error) {
-        boolean isFirst = failure == null;
-        boolean isAccepted = acceptsWithoutWarning(error);
-        if (isAccepted && isFirst) {
-            ScheduledJob.LOG.warn(job + " cannot start yet, and retries for up to "
-                    + Texts.duration(remaining().truncatedTo(ChronoUnit.MILLIS)) + ": " + error.getMessage());
-        }
-        return isAccepted;
-    }
-
-    private boolean acceptsWithoutWarning(Throwable error) {
         if (!(error instanceof LeaseLostException || isTransient(error)) || !hasTimeFor(pause)) {
             return false;
+        }
+        if (failure == null) {
+            ScheduledJob.LOG.warn(job + " cannot start yet, and retries for up to "
+                    + Texts.duration(remaining().truncatedTo(ChronoUnit.MILLIS)) + ": " + error.getMessage());
         }
         failure = error;
         return true;
@@ -155,18 +150,19 @@ final class RetryWindow {
 
     /** Repeats an idempotent call after transient failures. */
     <T> Mono<T> retry(Supplier<Mono<T>> call) {
-        return retry(call, this::accepts);
-    }
-
-    /** Like {@link #retry(Supplier)}, for a caller that logs its own wait. */
-    <T> Mono<T> retryWithoutWarning(Supplier<Mono<T>> call) {
-        return retry(call, this::acceptsWithoutWarning);
-    }
-
-    private <T> Mono<T> retry(Supplier<Mono<T>> call, Predicate<Throwable> accepts) {
         return Mono.defer(call)
                 .retryWhen(Retry.from(signals -> signals.map(Retry.RetrySignal::failure)
-                        .concatMap(e -> isTransient(e) && accepts.test(e) ? pause().thenReturn(true) : Mono.error(e))))
+                        .concatMap(e -> isTransient(e) && accepts(e) ? pause().thenReturn(true) : Mono.error(e))))
+                .onErrorStop(); // G11
+    }
+
+    /** Like {@link #retry}, for running work. A long back-off would waste the time for which it may hold its lock. */
+    <T> Mono<T> retryInWork(Supplier<Mono<T>> call) {
+        Duration delay = min(pause, MAX_PAUSE_IN_WORK);
+        return Mono.defer(call)
+                .retryWhen(Retry.fixedDelay(Long.MAX_VALUE, delay)
+                        .scheduler(job.clock)
+                        .filter(e -> isTransient(e) && hasTimeFor(delay)))
                 .onErrorStop(); // G11
     }
 

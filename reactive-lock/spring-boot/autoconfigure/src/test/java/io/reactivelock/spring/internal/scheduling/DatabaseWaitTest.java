@@ -46,13 +46,13 @@ class DatabaseWaitTest {
     }
 
     @Test
-    void retriesWithTheMaximumBackOff() {
-        options = options.backOff(Duration.ofSeconds(1), Duration.ofSeconds(7));
+    void retriesEverySecondDespiteALongBackOff() {
+        options = options.backOff(Duration.ofSeconds(1), Duration.ofSeconds(45));
         Exception down = new FencingGuardException(FencingGuardException.Kind.TRANSIENT, "down", null);
 
         run(REQUEST, Mono.defer(() -> time.now(TimeUnit.SECONDS) < 60 ? Mono.error(down) : Mono.empty()), 0);
 
-        assertThat(events).containsExactly("starts at 0", "continues at 63");
+        assertThat(events).containsExactly("starts at 0", "continues at 60");
     }
 
     @ParameterizedTest
