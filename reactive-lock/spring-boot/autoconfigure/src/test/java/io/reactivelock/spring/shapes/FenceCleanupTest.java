@@ -125,7 +125,7 @@ class FenceCleanupTest {
         time.advanceTimeBy(Duration.ofMinutes(3));
         leader.run(() -> {});
 
-        assertThat(tenant.number(advancedAt)).isGreaterThan(first);
+        waitUntil(() -> tenant.number(advancedAt) > first);
     }
 
     @ParameterizedTest

@@ -49,7 +49,9 @@ final class LeaderTerm {
                 .thenReturn(true)
                 .cacheInvalidateIf(done -> false)
                 .then();
-        Mono<Void> advanceAll = fences.advanceAll(lease).doOnError(this::reportIfRejected);
+        // A call can end after its term, whose token would then count as stale.
+        Mono<Void> advanceAll = Mono.defer(() -> lease.isValid() ? fences.advanceAll(lease) : Mono.empty())
+                .doOnError(this::reportIfRejected);
         this.refresh = new FenceRefresh(logIfFailed(advanceAll, "refresh its fence"), cleanupAge, clock);
     }
 
@@ -63,6 +65,7 @@ final class LeaderTerm {
                 .repeat()
                 .next();
         return logIfFailed(fencesAdvanced, "advance its fence yet")
+                .onErrorComplete()
                 .then(Mono.firstWithSignal(rejection.asMono(), checks, refresh.<Long>runInBackground()))
                 .takeUntilOther(lease.lost());
     }
@@ -70,11 +73,9 @@ final class LeaderTerm {
     /** Omits a rejection, which the candidate logs when it steps down. */
     private Mono<Void> logIfFailed(Mono<Void> advance, String action) {
         return advance.doOnError(
-                        e -> fences.rejection(lease, e).isEmpty(),
-                        e -> LOG.warn(
-                                "Election '" + lease.name() + "' could not " + action + "; check the guard's database",
-                                e))
-                .onErrorComplete();
+                e -> fences.rejection(lease, e).isEmpty(),
+                e -> LOG.warn(
+                        "Election '" + lease.name() + "' could not " + action + "; check the guard's database", e));
     }
 
     private void reportIfRejected(Throwable failure) {
@@ -123,8 +124,7 @@ final class LeaderTerm {
 
         void close() {
             timeout.dispose();
-            refresh.leave();
-            calls.leave();
+            refresh.leave().doOnTerminate(calls::leave).subscribe(); // a shutdown keeps the lock during the refresh
         }
     }
 }

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.Advisor;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -383,18 +384,23 @@ class LeaderOnlyTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {true, false})
-    @DisplayName("I12: advances again within the cleanup age, also if it is never called or never idle")
-    void refreshesItsFence(boolean isBusy) {
+    @CsvSource({"false, 3, 4", "true, 0, 1"})
+    @DisplayName("I12: advances again within the cleanup age, but during a call only at the end of that age")
+    void refreshesItsFence(boolean isBusy, int early, int total) {
         properties.add("reactive-lock.fencing.cleanup-age=8m");
         Billing leader = billing(start(Billing.class));
         if (isBusy) {
             leader.work().onErrorComplete().subscribe();
         }
 
-        time.advanceTimeBy(Duration.ofMinutes(8));
+        time.advanceTimeBy(Duration.ofSeconds(410));
+        assertThat(fence.advances).isEqualTo(1 + early);
+        fence.database = Mono.error(new IllegalStateException("down"));
+        time.advanceTimeBy(Duration.ofSeconds(30));
+        fence.database = Mono.empty();
+        time.advanceTimeBy(Duration.ofSeconds(38));
 
-        assertThat(fence.advances).isEqualTo(1 + 4);
+        assertThat(fence.advances).isEqualTo(1 + total);
     }
 
     @ParameterizedTest
@@ -412,17 +418,17 @@ class LeaderOnlyTest {
     }
 
     @Test
-    void prefersToRefreshItsFenceBetweenCalls() {
+    void refreshesItsFenceAfterItsLastRunningCall() {
         properties.add("reactive-lock.fencing.cleanup-age=8m");
         Billing leader = billing(start(Billing.class));
-        Mono<Long> advances = leader.run(Mono.fromSupplier(() -> (long) fence.advances));
-        leader.work().subscribe();
         time.advanceTimeBy(Duration.ofSeconds(90));
-        assertThat(advances.block(PATIENCE)).isOne();
+        leader.work().subscribe();
+        leader.token().block(PATIENCE);
+        assertThat(fence.advances).isOne();
 
         leader.finishWork();
 
-        assertThat(advances.block(PATIENCE)).isEqualTo(2);
+        assertThat(fence.advances).isEqualTo(2);
     }
 
     @ParameterizedTest
@@ -432,8 +438,10 @@ class LeaderOnlyTest {
         Billing leader = billing(start(Billing.class));
         fence.database = hangs ? Mono.never() : Mono.error(new IllegalStateException("down"));
         time.advanceTimeBy(Duration.ofSeconds(90));
+        leader.token().block(PATIENCE);
 
         CompletableFuture<Long> call = leader.token().toFuture();
+        assertThat(call.isDone()).isNotEqualTo(hangs);
         time.advanceTimeBy(Duration.ofSeconds(2));
 
         assertThat(call).isCompletedWithValueMatching(Objects::nonNull);
