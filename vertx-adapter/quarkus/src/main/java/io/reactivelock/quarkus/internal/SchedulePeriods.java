@@ -4,6 +4,7 @@ import com.cronutils.model.CronType;
 import com.cronutils.model.definition.CronDefinitionBuilder;
 import com.cronutils.model.time.ExecutionTime;
 import com.cronutils.parser.CronParser;
+import io.quarkus.runtime.LaunchMode;
 import io.quarkus.scheduler.Scheduled;
 import io.quarkus.scheduler.common.runtime.util.SchedulerUtils;
 import io.reactivelock.recipes.internal.CronPeriods;
@@ -23,9 +24,13 @@ final class SchedulePeriods {
 
     private SchedulePeriods() {}
 
-    /** Returns null if the schedule or the whole scheduler is turned off. */
+    /**
+     * Returns null if the schedule is turned off, or the whole scheduler in test or dev mode. In production, an instance
+     * without a scheduler keeps the periods, because its direct calls must not repeat another instance's run.
+     */
     static @Nullable Periods of(Method method, Settings settings) {
-        if (FALSE.contains(settings.get("quarkus.scheduler.enabled", "true").toLowerCase(Locale.ROOT))) {
+        String enabled = settings.get("quarkus.scheduler.enabled", "true").toLowerCase(Locale.ROOT);
+        if (LaunchMode.current().isDevOrTest() && FALSE.contains(enabled)) {
             return null;
         }
         Scheduled trigger = method.getAnnotation(Scheduled.class);

@@ -2,15 +2,20 @@ package io.reactivelock.quarkus.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.quarkus.runtime.LaunchMode;
 import io.quarkus.scheduler.Scheduled;
 import io.reactivelock.recipes.internal.Periods;
 import java.time.Instant;
 import java.time.ZonedDateTime;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.parallel.Isolated;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
+@Isolated("sets the launch mode")
 class SchedulePeriodsTest {
+    private final LaunchMode original = LaunchMode.current();
+
     interface Schedules {
         @Scheduled(cron = "0 30 2 * * ?", timeZone = "Europe/Berlin")
         void nightly();
@@ -57,19 +62,26 @@ class SchedulePeriodsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"cronOff", "intervalOff"})
-    void aDisabledScheduleHasNoPeriods(String method) {
-        assertThat(SchedulePeriods.of(Fixtures.method(Schedules.class, method), Fixtures.settings()))
-                .isNull();
+    @CsvSource({
+        "cronOff, true, NORMAL, false",
+        "intervalOff, true, NORMAL, false",
+        "nightly, false, NORMAL, true",
+        "nightly, false, TEST, false",
+        "nightly, true, TEST, true",
+        "interval, OFF, DEVELOPMENT, false"
+    })
+    void hasPeriodsUnlessItIsTurnedOff(String method, String isEnabled, LaunchMode mode, boolean hasPeriods) {
+        Settings settings = Fixtures.settings("quarkus.scheduler.enabled=" + isEnabled);
+        LaunchMode.set(mode);
+
+        Periods periods = SchedulePeriods.of(Fixtures.method(Schedules.class, method), settings);
+
+        assertThat(periods != null).isEqualTo(hasPeriods);
     }
 
-    @ParameterizedTest
-    @CsvSource({"nightly, false", "interval, OFF"})
-    void aDisabledSchedulerHasNoPeriods(String method, String value) {
-        Settings settings = Fixtures.settings("quarkus.scheduler.enabled=" + value);
-
-        assertThat(SchedulePeriods.of(Fixtures.method(Schedules.class, method), settings))
-                .isNull();
+    @AfterEach
+    void restoreLaunchMode() {
+        LaunchMode.set(original);
     }
 
     private static Instant utc(String time) {

@@ -53,7 +53,7 @@ class FrameworkTest {
 
         @Override
         protected List<String> scheduleOptOuts() {
-            return List.of("shop.cron=off", "quarkus.scheduler.enabled=false");
+            return List.of("shop.cron=off");
         }
     }
 }
