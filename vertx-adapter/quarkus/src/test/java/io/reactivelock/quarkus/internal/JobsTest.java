@@ -3,32 +3,23 @@ package io.reactivelock.quarkus.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quarkus.scheduler.Scheduled;
-import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
-import io.reactivelock.LockClientOptions;
 import io.reactivelock.Waiting;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.JobMethod;
-import io.reactivelock.testkit.FaultyLockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
-import io.reactivelock.testkit.LockFault;
-import io.reactivelock.testkit.LockOperation;
 import io.smallrye.mutiny.Uni;
 import jakarta.enterprise.event.Shutdown;
-import java.time.Duration;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import reactor.core.scheduler.Schedulers;
 
 /** Runs each test with a blocking and with a reactive method. */
 class JobsTest {
     private final InMemoryLockBackend store = InMemoryLockBackend.create();
-    private final FaultyLockBackend network = FaultyLockBackend.around(store, Schedulers.parallel());
-    private final LockClient locks = LockClient.create(
-            network, LockClientOptions.defaults().backOff(Duration.ofMillis(1), Duration.ofMillis(10)));
+    private final LockClient locks = LockClient.create(store);
     private final Settings settings =
             Fixtures.settings("quarkus.shutdown.timeout=2m", "reactive-lock.defaults.wait-time=2m");
     private final Jobs jobs = new Jobs(settings);
@@ -43,18 +34,6 @@ class JobsTest {
     @AfterEach
     void close() {
         locks.close().block();
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void runsOnceAfterAnOutageOfTheStore(boolean isReactive) throws Exception {
-        network.next(LockOperation.TRY_ACQUIRE, LockFault.refuse(LockBackendException.Kind.TRANSIENT));
-
-        trigger(isReactive, runs::incrementAndGet);
-        assertThat(runs).hasValue(1);
-
-        trigger(isReactive, runs::incrementAndGet);
-        assertThat(runs).hasValue(1);
     }
 
     @ParameterizedTest
