@@ -1,12 +1,14 @@
 package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BorrowLimit;
+import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.blocking.internal.WriteFencing;
 import java.io.PrintWriter;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
+import java.util.List;
 import java.util.logging.Logger;
 import javax.sql.DataSource;
 
@@ -36,14 +38,18 @@ record FencedDataSource(DataSource pool, JdbcFencingGuard guard) implements Data
     }
 
     @Override
-    public Connection fenceWrites(Connection connection, boolean fencesCalls) {
-        return new FencedConnection(connection, guard.lazyDatabase(), new WriteDetector.Policy(fencesCalls, null))
+    public Connection fenceWrites(Connection connection, boolean hasTokens) {
+        List<BoundLease> advanced = hasTokens ? ThreadLeases.fencedBy(pool) : List.of();
+        return new FencedConnection(
+                        connection, guard.lazyDatabase(), new WriteDetector.Policy(hasTokens, advanced, null))
                 .proxy();
     }
 
     @Override
     public Connection rejectWrites(Connection connection, String reason) {
-        return new FencedConnection(connection, guard.lazyDatabase(), new WriteDetector.Policy(false, reason)).proxy();
+        return new FencedConnection(
+                        connection, guard.lazyDatabase(), new WriteDetector.Policy(false, List.of(), reason))
+                .proxy();
     }
 
     @Override

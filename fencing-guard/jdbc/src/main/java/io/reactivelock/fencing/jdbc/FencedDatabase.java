@@ -15,6 +15,7 @@ import io.reactivelock.fencing.internal.SessionState;
 import io.reactivelock.fencing.internal.SqlGuard;
 import io.reactivelock.fencing.internal.liveness.DeadConnectionDetector;
 import io.reactivelock.fencing.internal.session.PendingCalls;
+import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
@@ -153,6 +154,12 @@ final class FencedDatabase {
             }
         }
         return tokens;
+    }
+
+    /** Records that the leases' fences have already advanced in the connection's database. */
+    void recordAdvanced(Connection connection, List<BoundLease> leases) throws SQLException {
+        String address = pool.address(connection);
+        leases.forEach(bound -> advances.noteAdvanced(bound.lease().token(), address));
     }
 
     /** Records the outcome of an advance that ran on a connection that the guard borrowed itself. */

@@ -7,12 +7,12 @@ import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.StatementText;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
+import io.reactivelock.shared.internal.HiddenPart;
 import io.reactivelock.sql.internal.pools.KnownPools;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -43,8 +43,6 @@ record StatementRunner(
     /** The assumed effect of an unparsed {@code SET} or {@code USE}: it may change the schema or transaction mode. */
     private static final UserStatement UNPARSED_SETTING =
             UserStatement.NONE.then(List.of(StatementKind.SCHEMA, StatementKind.MODE));
-
-    private static final Set<String> READ_VERBS = Set.of("select", "with", "show", "set");
 
     /** Runs one of the {@code Statement.execute} methods. For a batch, {@code sql} has all its SQL strings. */
     @Nullable
@@ -138,9 +136,11 @@ record StatementRunner(
         try {
             return classify(sql, isBatch);
         } catch (FencingException unsupported) {
-            if (isBatch || !READ_VERBS.contains(StatementText.verb(sql.get(0)))) {
+            if (isBatch || StatementText.startsWithWrite(sql.get(0))) {
                 throw unsupported;
             }
+            HiddenPart.logOnce("Code under a lock uses a pool that cannot be fenced, and on which only obvious writes"
+                    + " are rejected: " + unsupported.getMessage());
             return UserStatement.NONE;
         }
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.jdbc;
 
+import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.WriteFencing;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.StatementText;
@@ -7,59 +8,87 @@ import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.shared.internal.HiddenPart;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Watches a connection of {@link WriteFencing} for the first write of a lock holder. Until then, its leases are
  * suspended, so it behaves like the pool's own connection. The connection's lock guards each call.
  */
-record WriteDetector(Checkout checkout, @Nullable Policy policy) {
+record WriteDetector(
+        Checkout checkout,
+        TransactionController transactions,
+        @Nullable Policy policy) {
+    /** Finds the forms of SELECT and EXPLAIN that write. MySQL's {@code INTO @name} only sets a variable. */
+    private static final Pattern WRITING_QUERY =
+            Pattern.compile("(?is)\\binto\\b(?!\\s*+@)|\\banaly[sz]e\\b.*\\b(?:update|delete|create|execute)\\b");
+
     /**
      * @param fencesCalls see {@link WriteFencing#fenceWrites}
+     * @param advanced the leases whose tokens the server had already shown at the checkout
      * @param rejection the reason with which a write fails, or null if the write is fenced
      */
-    record Policy(boolean fencesCalls, @Nullable String rejection) {}
+    record Policy(
+            boolean fencesCalls,
+            List<BoundLease> advanced,
+            @Nullable String rejection) {}
 
     /** Returns whether the next statement belongs to a lock holder that has not written on this connection. */
     boolean isWatching() {
         return !checkout.leases().suspended().isEmpty();
     }
 
-    /**
-     * Fences or rejects a write. A call of a function or procedure may only read, so it is never rejected.
-     *
-     * @param sql the statement's SQL strings, which tell MySQL's DDL from a procedure call
-     */
+    /** Fences or rejects a write. A call of a function or procedure may only read, so it is never rejected. */
     void before(UserStatement statement, List<String> sql) throws SQLException {
         if (policy == null || !statement.mayWrite()) {
             return;
         }
-        boolean isCertain = statement.has(StatementKind.WRITE)
-                || statement.has(StatementKind.MAINTENANCE)
-                || sql.stream().anyMatch(StatementText::startsWithWrite);
+        boolean isCertain = isCertainWrite(statement, sql);
         String rejection = policy.rejection();
         if (rejection != null) {
             if (isCertain && !isInReadOnlyTransaction()) {
                 throw FencedTransaction.rejection(checkout.leases().suspended(), rejection);
             }
         } else if (isCertain) {
-            checkout.leases().resume();
+            resume(policy);
         } else if (!isInReadOnlyTransaction()) {
-            beforeCall(statement, policy.fencesCalls());
+            beforeCall(statement, policy);
         }
     }
 
+    /**
+     * The parsers err on the side of a write, as for {@code EXPLAIN ANALYZE} or a column named {@code merge}. MySQL's
+     * gives DDL the kind of a procedure call.
+     */
+    private static boolean isCertainWrite(UserStatement statement, List<String> sql) {
+        String verb = sql.isEmpty() || statement.isSeveral() ? "" : StatementText.verb(sql.get(0));
+        boolean isQuery = (verb.equals("select") || verb.equals("explain"))
+                && !WRITING_QUERY.matcher(sql.get(0)).find();
+        return (statement.has(StatementKind.WRITE) && !isQuery)
+                || statement.has(StatementKind.MAINTENANCE)
+                || sql.stream().anyMatch(StatementText::startsWithWrite);
+    }
+
     /** On MySQL, a fenced query would repeat the advance, which a replica without {@code read_only} would accept. */
-    private void beforeCall(UserStatement statement, boolean fencesCalls) throws SQLException {
-        if (fencesCalls && (checkout.isPostgres() || statement.isWrite())) {
-            checkout.leases().resume();
+    private void beforeCall(UserStatement statement, Policy policy) throws SQLException {
+        if (policy.fencesCalls() && (checkout.isPostgres() || statement.isWrite())) {
+            resume(policy);
         } else {
             HiddenPart.logOnce("Code under a lock calls a function or procedure through a pool for reads whose server"
                     + " accepts writes. If that call writes, it is not fenced. Make the pool's sessions read-only");
         }
     }
 
+    /** Repeating an advance during a transaction would need a second connection, and conflict with its snapshot. */
+    private void resume(Policy policy) throws SQLException {
+        if (transactions.hasUnfencedTransaction()) {
+            checkout.database().recordAdvanced(checkout.delegate(), policy.advanced());
+        }
+        checkout.leases().resume();
+    }
+
+    /** Tests the flag before it unwraps the driver, because a router's other targets need not be PostgreSQL. */
     private boolean isInReadOnlyTransaction() throws SQLException {
-        return checkout.isPostgres() && new PgDriver(checkout.delegate()).beginsReadOnly();
+        return checkout.isPostgres() && checkout.isReadOnly() && new PgDriver(checkout.delegate()).beginsReadOnly();
     }
 }
