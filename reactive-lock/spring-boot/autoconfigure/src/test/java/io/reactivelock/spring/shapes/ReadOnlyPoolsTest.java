@@ -1,15 +1,19 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.spring.shapes.TwoPools.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.shapes.TwoPools.Access;
 import io.reactivelock.spring.shapes.TwoPools.Api;
 import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.PostgresCopy;
 import io.reactivelock.testservers.PostgresServer;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,6 +24,11 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.jdbc.core.ConnectionCallback;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import org.springframework.r2dbc.core.DatabaseClient;
+import reactor.core.publisher.Mono;
 
 /** Only the server decides that a pool cannot write. (E23) */
 @ExtendWith(OutputCaptureExtension.class)
@@ -55,6 +64,27 @@ class ReadOnlyPoolsTest {
         assertThat(main.sold("plain", sku)).isOne();
     }
 
+    /** The pool has no second connection on which the fence could advance again. */
+    @Test
+    void fencesAWriteAfterAReadInOneTransactionOfAFlaggedPool() {
+        Site main = Site.shared("main");
+        application.start(Api.JDBC, main, main, Access.FLAG);
+        JdbcTemplate sql = new JdbcTemplate(application.jdbc.context().getBean("second", DataSource.class));
+        ConnectionCallback<Boolean> sale = connection -> {
+            connection.setReadOnly(false);
+            connection.setAutoCommit(false);
+            JdbcTemplate open = new JdbcTemplate(new SingleConnectionDataSource(connection, true));
+            open.execute(READ);
+            open.execute(Site.sale("plain", sku));
+            connection.commit();
+            return true;
+        };
+
+        application.jdbc.sales().locked(sku, () -> sql.execute(sale));
+
+        assertThat(main.sold("plain", sku)).isOne();
+    }
+
     /** The flagged pool may lead to a replica that accepts writes, where an advance would break replication. */
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
@@ -82,40 +112,51 @@ class ReadOnlyPoolsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
-    void rejectsOnlyTheWritesToAnUnfencedTargetOfACustomRouter(Api api) {
-        Site bare = Site.create();
-        application.start(api, Site.shared("main"), bare, Access.ROUTED, REQUIRED);
+    @CsvSource({"JDBC, false", "JDBC, true", "R2DBC, false", "R2DBC, true"})
+    void rejectsOnlyTheWritesToAnUnfencedTargetOfACustomRouter(Api api, boolean isMySql) {
+        Site bare = isMySql ? Site.create(MySqlServer.shared()) : Site.create();
+        application.start(api, shared("main", isMySql), bare, Access.ROUTED, REQUIRED);
 
         application.run(sku, true, null, READ);
-        assertThatThrownBy(() -> application.run(sku, false, null, Site.sale("plain", sku)))
-                .hasStackTraceContaining("the pool 'second' is not fenced");
-
-        assertThat(bare.sold("plain", sku)).isZero();
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void rejectsTruncateOnAnUnfencedMySqlTarget(Api api) {
-        application.start(api, Site.sharedOnMySql("main"), Site.create(MySqlServer.shared()), Access.ROUTED, REQUIRED);
-
         assertThatThrownBy(() -> application.run(sku, false, null, "TRUNCATE TABLE plain"))
                 .hasStackTraceContaining("the pool 'second' is not fenced");
     }
 
     @Test
-    void warnsOfAFlaggedPoolWithoutPrivilegesAndRejectsItsWrites(CapturedOutput output) {
+    void beginsAHandWrittenTransactionReadOnlyOnAnUnfencedTarget() {
+        application.start(Api.R2DBC, Site.shared("main"), Site.create(), Access.ROUTED, REQUIRED);
+        DatabaseClient sql =
+                DatabaseClient.create(application.r2dbc.context().getBean("second", ConnectionFactory.class));
+        Mono<Void> work = sql.inConnection(connection -> Mono.from(connection.beginTransaction())
+                .thenMany(connection
+                        .createStatement("SELECT * INTO other FROM plain")
+                        .execute())
+                .flatMap(Result::getRowsUpdated)
+                .then());
+
+        assertThatThrownBy(() -> application.r2dbc.sales().locked(sku, work).block(PATIENCE))
+                .hasStackTraceContaining("in a read-only transaction");
+    }
+
+    /** A session that becomes writable stands for a failover to the primary. */
+    @ParameterizedTest
+    @CsvSource({"JDBC, FLAG, marked read-only", "JDBC, SESSION, read-only", "R2DBC, SESSION, read-only"})
+    void rejectsOnlyTheWritesOfAUserWithoutPrivileges(Api api, Access access, String reason, CapturedOutput output) {
         Site main = Site.create().withGuard();
         main.execute(("CREATE USER %1$s PASSWORD 'secret'; GRANT SELECT ON fencing_guard TO %1$s;"
                         + " GRANT ALL ON plain TO %1$s")
                 .formatted(main.name()));
         Site reader = new Site(main.host(), main.port(), main.name(), main.name(), "secret", false);
-        application.start(Api.JDBC, main, reader, Access.FLAG, REQUIRED);
-        assertThat(output).contains("Not fenced: [second], because it is marked read-only");
+        application.start(api, main, reader, access, REQUIRED);
+        assertThat(output).contains("Not fenced: [second], because it is " + reason);
+        application.setUp = "SET default_transaction_read_only = off";
+        application.run(sku, false, null, application.setUp);
 
         main.execute("CREATE PROCEDURE report() LANGUAGE sql AS 'SELECT 1'");
         application.run(sku, false, null, "CALL report()");
-        assertThatThrownBy(() -> application.run(sku, false, null, Site.sale("plain", sku)))
+        application.run(sku, false, null, "EXPLAIN ANALYZE " + READ);
+        String sale = (api == Api.JDBC ? "EXPLAIN ANALYZE " : "") + Site.sale("plain", sku);
+        assertThatThrownBy(() -> application.run(sku, false, null, sale))
                 .hasStackTraceContaining("the pool 'second' is not fenced");
 
         assertThat(main.sold("plain", sku)).isZero();

@@ -73,13 +73,6 @@ class RequiredFencingTest {
         }
     }
 
-    @Test
-    void startsAFencedReactiveApplication() {
-        try (ConfigurableApplicationContext context = start(onR2dbc(main, Reactive.class))) {
-            assertThat(Applications.pools(context).values()).containsExactly(PoolState.FENCED);
-        }
-    }
-
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -29,15 +29,16 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** An application on JDBC or R2DBC whose locked code uses the pool {@code second}. It works during startup too. */
+/** An application on JDBC or R2DBC whose locked code uses {@code second}, a pool of one, even during startup. */
 final class TwoPools implements AutoCloseable {
     static final String READ = "SELECT count(*) FROM plain";
 
-    private final JdbcShop jdbc = new JdbcShop();
-    private final R2dbcShop r2dbc = new R2dbcShop();
+    final R2dbcShop r2dbc = new R2dbcShop();
+    final JdbcShop jdbc = new JdbcShop();
     private final Disposable.Swap secondPool = Disposables.swap();
     private @Nullable GenericApplicationContext beans;
     private volatile boolean hasStarted;
+    volatile String setUp = "";
 
     enum Api {
         JDBC,
@@ -64,7 +65,7 @@ final class TwoPools implements AutoCloseable {
             Access access,
             Consumer<GenericApplicationContext> more,
             String... properties) {
-        String setUp = access != Access.SESSION
+        setUp = access != Access.SESSION
                 ? "SELECT 1"
                 : "SET SESSION " + (second.isMySql() ? "" : "CHARACTERISTICS AS ") + "TRANSACTION READ ONLY";
         Consumer<GenericApplicationContext> common = more.andThen(context -> {
@@ -75,6 +76,7 @@ final class TwoPools implements AutoCloseable {
             HikariDataSource pool = jdbc.pool(second);
             pool.setReadOnly(access == Access.FLAG);
             pool.setConnectionInitSql(setUp);
+            pool.setMaximumPoolSize(1);
             jdbc.start(
                     common.andThen(context -> {
                         JdbcShop.primary(context, () -> jdbc.pool(main));
@@ -87,6 +89,7 @@ final class TwoPools implements AutoCloseable {
         } else {
             ConnectionPool pool = new ConnectionPool(ConnectionPoolConfiguration.builder(R2dbcShop.driver(second))
                     .initialSize(0)
+                    .maxSize(1)
                     .postAllocate(connection -> Flux.from(
                                     connection.createStatement(setUp).execute())
                             .flatMap(Result::getRowsUpdated)

@@ -120,7 +120,7 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
         ProbeResult result;
         try {
             result = probe.run();
-            if (!leases.isEmpty() && isOneDatabase() && result.state() != PoolState.FENCED) {
+            if (!leases.isEmpty() && !mayBeForReads() && result.state() != PoolState.FENCED) {
                 await(pools.requirement().checkAtCheckout(name(), result));
             }
         } catch (SQLException | RuntimeException e) {
@@ -154,10 +154,10 @@ sealed class JdbcPoolFence extends PoolFence permits JdbcRouterFence {
         if (!pools.requirement().isRequired() || result.rejectsWrites()) {
             return connection;
         }
-        boolean isRoutedHolder =
-                !isOneDatabase() && !ThreadLeases.fencedBy(source).isEmpty();
+        boolean isAdmittedHolder =
+                mayBeForReads() && !ThreadLeases.fencedBy(source).isEmpty();
         if (state == PoolState.FLAGGED_UNFENCED
-                || (isRoutedHolder && pools.requirement().isViolatedBy(result))) {
+                || (isAdmittedHolder && pools.requirement().isViolatedBy(result))) {
             return writeFencing().rejectWrites(connection, PoolRequirement.violation(name(), state));
         }
         // The borrower may take a lock later. Its write then fails, unless the pool can be fenced by then.

@@ -28,8 +28,8 @@ import reactor.util.Loggers;
  * </pre>
  *
  * <p>On the primary JDBC pool, a missing schema fails the lock holder instead, unless the locks are in memory. With
- * {@code fencing.required}, the last row fails it on any pool, unless the server rejects writes. Behind a possible
- * router, only its writes fail, because a target that is just read cannot be excluded on its own.
+ * {@code fencing.required}, the last row fails it on any pool, unless the server rejects writes. If the pool
+ * {@linkplain #mayBeForReads may be meant for reads}, only its writes fail.
  *
  * <p>A connection can be read-only and still write: with JDBC's flag, or in a READ WRITE transaction, which Spring
  * begins on R2DBC. Its reads are those of a replica, and the subclasses fence or reject its writes.
@@ -49,6 +49,7 @@ public abstract class PoolFence {
     private volatile ProbeResult probeResult = ProbeResult.of(PoolState.UNASKED);
     private volatile boolean isWrapper;
     private volatile boolean isSetUp;
+    private volatile boolean wasReplica;
 
     /** How a pool relates to the application's primary {@code DataSource} or {@code ConnectionFactory} bean. */
     public enum Role {
@@ -130,7 +131,18 @@ public abstract class PoolFence {
     }
 
     final void setProbeResult(ProbeResult found) {
+        if (found.state().isReplica()) {
+            wasReplica = true;
+        }
         probeResult = found;
+    }
+
+    /**
+     * Returns whether a correct application may read through this pool although it is writable and unfenced. A
+     * router's target cannot be excluded on its own, and a failover can take a read-only user to the primary.
+     */
+    final boolean mayBeForReads() {
+        return !isOneDatabase || wasReplica;
     }
 
     /** Returns whether this source delegates to pools that have their own fences. Reports list those instead. */
