@@ -52,6 +52,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.dao.DataAccessResourceFailureException;
 import org.springframework.jdbc.core.JdbcTemplate;
@@ -524,6 +525,7 @@ class JdbcShapesTest {
     }
 
     /** A pool whose class no proxy can extend. */
+    @Lazy
     static final class FinalPool extends OwnRouter {
         FinalPool(DataSource pool) {
             super(pool, pool);

@@ -200,13 +200,16 @@ class UnfencedMethodsTest {
     }
 
     @Test
-    @Tag("nightly")
-    void aFinalPoolKeepsItsClassForABeanThatInjectsIt() {
+    void aFinalPoolKeepsItsClassForABeanThatInjectsItAndIsReported(CapturedOutput output) {
         shop.start(beans -> {
-            beans.registerBean("dataSource", FinalPool.class, () -> new FinalPool(main.driver()));
+            beans.registerBean(
+                    "dataSource", FinalPool.class, () -> new FinalPool(main.driver()), bean -> bean.setPrimary(true));
+            beans.registerBean("late", FinalPool.class, main.driver());
             beans.registerBean(Injecting.class);
         });
+        shop.context().getBean("late");
 
+        assertThat(output).contains("The lazy pool 'late' is not fenced");
         assertThat(shop.context().getBean(Injecting.class).pool().getObject()).isNotNull();
         assertThat(Applications.pools(shop.context())).containsEntry("dataSource", PoolState.FINAL_CLASS);
     }

@@ -112,9 +112,9 @@ public final class FencedPools implements PoolReport {
         unproxied.put(name, excluded.contains(name) ? PoolState.EXCLUDED : reason);
     }
 
-    /** Removes the placeholder of a lazy bean that Spring has now created. */
-    void beanCreated(String name) {
-        unproxied.remove(name, PoolState.UNASKED);
+    /** Removes the placeholder of a lazy bean that Spring has now created, and returns whether it had one. */
+    boolean beanCreated(String name) {
+        return unproxied.remove(name, PoolState.UNASKED);
     }
 
     /** Returns why a bean has no proxy, or null if no reason is recorded. */

@@ -83,7 +83,7 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
             return bean;
         }
         processed.add(name);
-        pools.beanCreated(name);
+        boolean isLate = pools.beanCreated(name);
         beforeFencing(type.cast(bean), name);
         if (!pools.isOn()) {
             pools.addUnproxied(name, PoolState.TURNED_OFF);
@@ -94,6 +94,9 @@ public abstract class PoolPostProcessor<S> extends AbstractAdvisingBeanPostProce
                 && isDeclaredByClass(name)
                 && !mayUseJdkProxy(bean, name)) {
             pools.addUnproxied(name, PoolState.FINAL_CLASS);
+            if (isLate && !pools.excludes(name)) { // startup could not report it
+                LOG.warn("The lazy pool '{}' is not fenced: {}", name, PoolState.FINAL_CLASS.explanation());
+            }
             return bean;
         }
         return fence(type.cast(bean), name, isMain(name) ? PoolFence.Role.MAIN : PoolFence.Role.OTHER);
