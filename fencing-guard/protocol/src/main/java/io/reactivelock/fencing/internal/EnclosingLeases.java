@@ -30,6 +30,7 @@ import reactor.util.context.ContextView;
  *
  * <p>The check runs just before the commit, and keeps no fence locked during the work. It therefore waits for none of
  * the holder's other writes, and a background task does not delay the next holder of the lock that it has outlived.
+ * The first attempt cannot fail the transaction, because a lock may be released while that attempt is on its way.
  *
  * <pre>
  * a lease that has advanced through this pool, and is   is checked
@@ -51,7 +52,8 @@ final class EnclosingLeases {
     private final Advanced advanced;
     private final Predicate<FencingToken> hasAdvanced;
     private final Predicate<FencingToken> isCheckedByWrite;
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfUpdate = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfLimit = new AtomicBoolean();
 
     /**
      * The fact that a token's advance has committed through a pool. Unlike the facts of {@link AdvanceRegistry}, it has
@@ -79,19 +81,36 @@ final class EnclosingLeases {
         if (others.isEmpty()) {
             return write;
         }
+        if (others.stream().map(Lease::name).distinct().count() > MultiLockWrite.MAX_LOCKS) {
+            warnOfLimit();
+            return write;
+        }
         List<Holder> holders = own.values().stream().map(FencingToken::holder).toList();
         Check check = new Check(write.description(), find(context, token -> holders.contains(token.holder())), others);
-        return fences.withFenceRead(write.beforeCommit(check::run), check::readFences);
+        GuardTransaction.Plan checked = write.beforeCommit(check::run);
+        return fences.readsFencesBeforeWork() ? checked.afterOpen(check::readFences) : checked;
+    }
+
+    /** Their advisory locks could fill the server's lock table, and row locks would deadlock with parallel writes. */
+    private void warnOfLimit() {
+        if (hasWarnedOfLimit.compareAndSet(false, true)) {
+            Loggers.getLogger(EnclosingLeases.class)
+                    .warn(
+                            "A write under more than {} enclosing locks checks none of them, so it commits even if one"
+                                    + " has passed to another holder. Call check with a map of the tokens that it"
+                                    + " depends on. This is logged once",
+                            MultiLockWrite.MAX_LOCKS);
+        }
     }
 
     /** Warns once if an {@code update}, which checks only its own token, runs under a lease that a write would check. */
     void warnOfUpdate(FencingToken own, ContextView context) {
-        if (hasWarned.get()) {
+        if (hasWarnedOfUpdate.get()) {
             return;
         }
         for (Lease other :
                 find(context, token -> !token.holder().equals(own.holder()) && isCheckedByWrite.test(token))) {
-            if (isHeld(other) && hasWarned.compareAndSet(false, true)) {
+            if (isHeld(other) && hasWarnedOfUpdate.compareAndSet(false, true)) {
                 Loggers.getLogger(EnclosingLeases.class)
                         .warn(
                                 "update checks only its own token, so it commits even if the enclosing lock '{}' has"
@@ -157,9 +176,28 @@ final class EnclosingLeases {
             if (!transaction.hasStartedWork()) {
                 return Mono.empty();
             }
-            return tokensOf(Flux.fromIterable(leases).filterWhen(this::isDue))
-                    .flatMap(tokens -> fences.checkBeforeCommit(transaction.monitored(), description, tokens))
+            Mono<Void> read = fences.readsFencesBeforeWork() ? Mono.empty() : Mono.defer(() -> readFences(transaction));
+            return due().flatMap(tokens -> attempt(transaction.monitored(), tokens, read))
                     .onErrorMap(this::translate);
+        }
+
+        /**
+         * Tries again after a failure if other leases are due by then. Otherwise the final check waits for a change in
+         * progress, and reports the error.
+         *
+         * @param read reads the fences, unless that has been done
+         */
+        private Mono<Void> attempt(
+                MonitoredSession<?> session, SortedMap<String, FencingToken> tokens, Mono<Void> read) {
+            return fences.tryCheckBeforeCommit(session, tokens)
+                    .flatMap(hasPassed -> hasPassed ? Mono.empty() : read.then(due()))
+                    .flatMap(remaining -> remaining.equals(tokens)
+                            ? fences.checkBeforeCommit(session, description, tokens)
+                            : attempt(session, remaining, Mono.empty()));
+        }
+
+        private Mono<SortedMap<String, FencingToken>> due() {
+            return tokensOf(Flux.fromIterable(leases).filterWhen(this::isDue));
         }
 
         /** Nested locks are released from the inside, so the write's own leases are tested after the enclosing one. */
@@ -176,7 +214,10 @@ final class EnclosingLeases {
 
         private Throwable translate(Throwable error) {
             Throwable translated = runner.dialect().translateGuardError(description, Stage.OPEN, error);
-            return translated instanceof StaleTokenException stale ? stale.withAdvice(ADVICE) : translated;
+            // The advice is for R2DBC. Of the pools with fenced connections, only those of JDBC use this check.
+            return translated instanceof StaleTokenException stale && !runner.fenced.isUsed()
+                    ? stale.withAdvice(ADVICE)
+                    : translated;
         }
     }
 }

@@ -7,7 +7,6 @@ import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -89,8 +88,14 @@ public interface Fences {
     /** Returns the plan of a guarded transaction that locks several fences, in name order. */
     GuardTransaction.Plan write(SortedMap<String, FencingToken> tokens);
 
-    /** Adds a step that reads fences to a write, at a point where it and the work cannot affect each other. */
-    GuardTransaction.Plan withFenceRead(GuardTransaction.Plan write, Function<GuardTransaction<?>, Mono<Void>> read);
+    /** Returns whether a write must read other fences before its work, which could take away the privilege to do so. */
+    boolean readsFencesBeforeWork();
+
+    /**
+     * Like {@link #checkBeforeCommit}, but emits false and leaves the transaction intact if a fence has another token
+     * or is being changed. It neither waits for the holder's other transactions nor conflicts with them.
+     */
+    Mono<Boolean> tryCheckBeforeCommit(MonitoredSession<?> session, SortedMap<String, FencingToken> tokens);
 
     /**
      * Requires tokens that have already advanced, and keeps their fences from rising until the transaction ends. The

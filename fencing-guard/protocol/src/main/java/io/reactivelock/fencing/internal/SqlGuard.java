@@ -305,8 +305,13 @@ public final class SqlGuard<C> {
         runner.fenced.add(this, resource, token);
         chains.add(this, resource, token);
         if (!isRecorded() && recordsAdvances()) {
-            enclosing.noteAdvanced(resource, token);
+            noteAdvanced(resource, token);
         }
+    }
+
+    /** Records an advance in this database, so that the guard's own writes under that lease check it. */
+    public void noteAdvanced(String resource, FencingToken token) {
+        enclosing.noteAdvanced(resource, token);
     }
 
     /**

@@ -145,7 +145,10 @@ final class DefaultR2dbcFencingGuard implements R2dbcFencingGuard {
     private <P> Function<Lease, P> fenced(Function<? super Lease, ? extends P> work) {
         Objects.requireNonNull(work, "work");
         return lease -> {
-            guard.fenced(lease.name(), lease.token());
+            // Inside lockAndWrite, a nested call's advance is not committed, so other writes cannot check it.
+            if (!lease.isReentry() || !guard.advancesInWrite()) {
+                guard.fenced(lease.name(), lease.token());
+            }
             return work.apply(lease);
         };
     }

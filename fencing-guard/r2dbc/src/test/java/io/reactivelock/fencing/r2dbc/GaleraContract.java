@@ -59,7 +59,7 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
     }
 
     @Test
-    void lockAndWriteCommitsItsAdvanceBeforeTheWork() { // E2
+    void lockAndWriteCommitsItsAdvanceFirstAndWritesNoEnclosingFence() { // E2, E23
         try (GaleraCluster cluster = GaleraCluster.start()) {
             List<MySqlGuardDatabase> nodes = nodes(cluster);
             GuardSubject one = opened(nodes.get(0).prepared(), Map.of());
@@ -74,6 +74,10 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
             assertThat(nodes.get(1).highest(resource)).isEqualTo(2);
             end.tryEmitEmpty();
             assertThat(await(write)).isEqualTo("done");
+
+            Mono<Void> inner = one.lockAndWrite(locks, LockRequest.of(resource + ":inner"), this::insert);
+            await(one.withLock(locks, request, token -> one.write(resource, token, it -> inner)));
+            assertThat(nodes.get(0).number(countWritten())).isEqualTo(3);
             await(locks.close());
         }
     }

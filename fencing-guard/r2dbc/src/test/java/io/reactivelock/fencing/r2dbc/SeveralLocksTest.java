@@ -11,6 +11,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
@@ -19,6 +20,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.MySqlDatabase;
 import io.reactivelock.testservers.MySqlExtension;
 import io.reactivelock.testservers.MySqlFlavour;
+import io.reactivelock.testservers.TcpProxy;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -48,35 +50,6 @@ class SeveralLocksTest {
         @Override
         GuardDatabase newDatabase() {
             return Database.shared().another();
-        }
-
-        @Test
-        void advancesSeparatelyAboveReadCommitted() {
-            Map<String, String> settings = Map.of(GuardDatabase.ISOLATION, "repeatable read");
-            R2dbcFencingGuard.create(database.sessions(database.host(), database.port(), settings), PATIENT)
-                    .lockAllAndWrite(locks, requests(2, same -> same), this::write)
-                    .block(PATIENCE);
-
-            assertThat(written()).isOne();
-        }
-
-        @Test
-        void enclosingLocksBeyondTheLimitTakeNoAdvisoryLocks() {
-            String count = "SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()";
-            database.execute("CREATE TABLE probe (id int)");
-            database.execute("CREATE FUNCTION probe() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN ASSERT (" + count
-                    + ") = 0; RETURN NULL; END $$");
-            database.execute("CREATE CONSTRAINT TRIGGER probe AFTER INSERT ON probe INITIALLY DEFERRED"
-                    + " FOR EACH ROW EXECUTE FUNCTION probe()");
-            Mono<Void> call = guard.write(tx -> Database.run(tx, "INSERT INTO probe VALUES (1)"));
-            for (LockRequest request : requests(102, same -> same)) {
-                Mono<Void> inner = call;
-                call = guard.withLock(locks, request, lease -> inner);
-            }
-
-            call.block(PATIENCE);
-
-            assertThat(number("SELECT count(*) FROM probe")).isOne();
         }
     }
 
@@ -194,18 +167,18 @@ class SeveralLocksTest {
         }
 
         @ParameterizedTest
-        @ValueSource(booleans = {false, true})
-        void writeIsRejectedAfterATakeoverOfAnEnclosingLock(boolean isDuringTheWork) {
-            Mono<Void> takeOver = advance(name(0), token(10_000));
-            Mono<String> inner = (isDuringTheWork ? Mono.<Void>empty() : takeOver)
-                    .then(guard.lockAndWrite(
-                            locks, request(1), tx -> write(tx).then(takeOver).thenReturn("done")));
+        @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
+        void writeIsRejectedAfterATakeoverOfAnEnclosingLockDuringTheWork(String level) {
+            R2dbcFencingGuard atLevel = guardAt(level);
+            Mono<String> inner = atLevel.lockAndWrite(
+                    locks,
+                    request(1),
+                    tx -> write(tx).then(advance(name(0), token(10_000))).thenReturn("done"));
+            boolean hasSnapshot = isPostgres() && !level.equals("read committed");
+            Mono<String> outer = atLevel.withLock(locks, request(0), lease -> inner);
 
-            assertThatThrownBy(() -> underFirstLock(inner).block(PATIENCE))
-                    .isInstanceOfSatisfying(
-                            StaleTokenException.class,
-                            e -> assertThat(e.resource()).isEqualTo(name(0)))
-                    .hasMessageEndingWith("contextWrite(R2dbcFencingGuard::unchecked)");
+            assertThatThrownBy(() -> outer.block(PATIENCE))
+                    .hasMessageContaining(hasSnapshot ? "could not serialize" : name(0));
 
             assertThat(written()).isZero();
         }
@@ -221,14 +194,46 @@ class SeveralLocksTest {
 
         @ParameterizedTest
         @ValueSource(strings = {"read committed", "repeatable read", "serializable"})
-        void writeDoesNotWaitForAnOpenWriteOfTheEnclosingLock(String level) {
-            R2dbcFencingGuard atLevel = R2dbcFencingGuard.create(
-                    database.sessions(database.host(), database.port(), Map.of(GuardDatabase.ISOLATION, level)),
-                    PATIENT);
+        void writeToleratesAnOpenWriteAndARepeatedAdvanceOfTheEnclosingLock(String level) {
+            R2dbcFencingGuard atLevel = guardAt(level);
+            List<LockRequest> inner = List.of(request(1), request(2));
 
-            atLevel.withLock(locks, request(0), lease -> atLevel.write(tx -> writeUnderSecondLock(atLevel)))
+            atLevel.withLock(
+                            locks,
+                            request(0),
+                            lease -> atLevel.write(tx -> writeUnderSecondLock(atLevel))
+                                    .then(atLevel.lockAllAndWrite(
+                                            locks, inner, tx -> write(tx).then(advance(name(0), lease.token())))))
                     .block(PATIENCE);
 
+            assertThat(written()).isEqualTo(2);
+        }
+
+        @ParameterizedTest
+        @ValueSource(booleans = {false, true})
+        void backgroundTaskToleratesAHandoverWhileItsCheckIsOnItsWay(boolean isSuccessorStillWriting) {
+            try (TcpProxy link = TcpProxy.to(database.host(), database.port())) {
+                R2dbcFencingGuard slow =
+                        R2dbcFencingGuard.create(database.sessions(link.host(), link.port(), Map.of()), PATIENT);
+                Lease first = get(locks.acquire(request(0)).delayUntil(lease -> slow.advance(name(0), lease.token())));
+                Sinks.One<Long> sent = Sinks.one();
+                Mono<Void> hold = Mono.fromRunnable(() -> {
+                    link.holdRequests();
+                    sent.tryEmitValue(link.requestBytes());
+                });
+                CompletableFuture<String> task = slow.lockAndWrite(
+                                locks, request(1), tx -> write(tx).then(hold.thenReturn("done")))
+                        .contextWrite(first::putInto)
+                        .toFuture();
+                Mono<String> finish = Mono.fromFuture(task).doFirst(link::releaseRequests);
+
+                link.whenRequestBytes(get(sent.asMono()) + 1)
+                        .then(first.release())
+                        .then(guard.lockAndWrite(
+                                locks, request(0), tx -> isSuccessorStillWriting ? finish : Mono.empty()))
+                        .then(finish)
+                        .block(PATIENCE);
+            }
             assertThat(written()).isOne();
         }
 
@@ -279,6 +284,17 @@ class SeveralLocksTest {
         }
 
         @Test
+        void writeDoesNotCheckTheUncommittedAdvanceThatANestedCallHasFound() { // A17
+            R2dbcFencingGuard atLevel = guardAt("serializable");
+            LockRequest first = request(0).reentrant();
+            Mono<String> nested = atLevel.withLock(locks, first, lease -> writeUnderSecondLock(atLevel));
+
+            atLevel.lockAndWrite(locks, first, tx -> nested).block(PATIENCE);
+
+            assertThat(written()).isOne();
+        }
+
+        @Test
         void nestedCallDoesNotRepeatAnAdvance() { // A17
             List<String> advanced = new CopyOnWriteArrayList<>();
             R2dbcFencingGuard observed = R2dbcFencingGuard.create(pool, PATIENT.observer(new FencingGuardObserver() {
@@ -296,7 +312,12 @@ class SeveralLocksTest {
         }
 
         private void assertRejected(CompletableFuture<String> write) {
-            assertThat(write).failsWithin(PATIENCE).withThrowableThat().withCauseInstanceOf(StaleTokenException.class);
+            assertThat(write)
+                    .failsWithin(PATIENCE)
+                    .withThrowableThat()
+                    .withCauseInstanceOf(StaleTokenException.class)
+                    .withMessageContaining(name(0))
+                    .withMessageEndingWith("contextWrite(R2dbcFencingGuard::unchecked)");
             assertThat(written()).isZero();
         }
 
@@ -362,6 +383,11 @@ class SeveralLocksTest {
                     .block(PATIENCE);
 
             assertThat(written()).isOne();
+        }
+
+        private R2dbcFencingGuard guardAt(String level) {
+            Map<String, String> settings = Map.of(GuardDatabase.ISOLATION, level);
+            return R2dbcFencingGuard.create(database.sessions(database.host(), database.port(), settings), PATIENT);
         }
 
         private <T> Mono<T> underFirstLock(Mono<T> work) {

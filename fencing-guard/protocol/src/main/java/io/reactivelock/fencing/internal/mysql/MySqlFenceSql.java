@@ -8,6 +8,8 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.postgresql.FenceCall;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
@@ -57,6 +59,11 @@ final class MySqlFenceSql {
     private static final String HIGHEST = "SELECT IF(@@innodb_read_only OR CONCAT(@@read_only) NOT IN ('0', 'OFF'), '"
             + READ_ONLY + "', COALESCE(MAX(CONCAT(token, '@', LOWER(HEX(holder)))), SPACE(0)))"
             + " FROM fencing_guard";
+
+    /** Must name no column outside the index, or it would lock the row too. Each server reads one of the comments. */
+    private static final String TRY_HOLD = "(SELECT COUNT(*) FROM fencing_guard FORCE INDEX (fencing_guard_lease)"
+            + " WHERE resource = UNHEX(?) AND token = ? AND holder = UNHEX(?)"
+            + " /*M! LOCK IN SHARE MODE */ /*!80000 FOR SHARE */ SKIP LOCKED)";
 
     private final int lockSeconds;
     private final int idleSeconds;
@@ -240,6 +247,14 @@ final class MySqlFenceSql {
     /** Returns the commit check of an application transaction. The procedure's comment lists the purposes. */
     String hold(SortedMap<String, FencingToken> tokens, String purpose, boolean isInCluster) {
         return "CALL fencing_guard_hold" + holdArguments(tokens, purpose, isInCluster);
+    }
+
+    /** Returns a query that locks and counts the fences that have their tokens, and that nobody is changing. */
+    static Sql tryHold(SortedMap<String, FencingToken> tokens) {
+        List<Object> values = new ArrayList<>();
+        tokens.forEach((resource, token) ->
+                values.addAll(List.of(MySqlArguments.resource(resource, token), token.value(), holder(token))));
+        return new Sql("SELECT " + String.join(" + ", Collections.nCopies(tokens.size(), TRY_HOLD)), values, false);
     }
 
     /** Returns the check before a statement that can commit. The procedure's comment lists the purposes. */

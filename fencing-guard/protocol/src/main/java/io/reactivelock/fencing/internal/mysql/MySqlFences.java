@@ -25,12 +25,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
 import reactor.util.context.ContextView;
 
 /**
@@ -43,6 +44,10 @@ import reactor.util.context.ContextView;
  * session, and searches for it in short transactions, which cannot run inside the work's. (E2, E13)
  */
 final class MySqlFences implements Fences {
+    private static final String CLUSTER_WARNING = "In a cluster, a write checks its enclosing locks only on its own"
+            + " node, so it can miss a takeover that has not been replicated yet. Use lockAllAndWrite, which checks all"
+            + " locks on all nodes. This is logged once";
+
     private final CallRunner<?> runner;
     private final MySqlDialect dialect;
     private final MySqlErrors errors;
@@ -52,6 +57,7 @@ final class MySqlFences implements Fences {
     private final MySqlUpdateRunner updates;
     private final MySqlGuardState shared;
     private final MySqlJointAdvance jointAdvance;
+    private final AtomicBoolean hasWarnedOfCluster = new AtomicBoolean();
 
     MySqlFences(CallRunner<?> runner, MySqlDialect dialect, LeaseLookup leases) {
         this.runner = runner;
@@ -286,11 +292,27 @@ final class MySqlFences implements Fences {
                         .then());
     }
 
-    /** Reads after the work, which would otherwise get an older snapshot than that of its own first read. */
+    /** An earlier read would give the work an older snapshot than that of its own first read. */
     @Override
-    public GuardTransaction.Plan withFenceRead(
-            GuardTransaction.Plan write, Function<GuardTransaction<?>, Mono<Void>> read) {
-        return write.beforeCommit(read);
+    public boolean readsFencesBeforeWork() {
+        return false;
+    }
+
+    /**
+     * Only locks the fences, which the other nodes of a cluster do not see. Writing their rows would conflict with the
+     * holder's other transactions. (E16)
+     */
+    @Override
+    public Mono<Boolean> tryCheckBeforeCommit(MonitoredSession<?> session, SortedMap<String, FencingToken> tokens) {
+        return shared.settings()
+                .of(session, describe("check of", tokens))
+                .doOnNext(server -> {
+                    if (server.isInCluster() && hasWarnedOfCluster.compareAndSet(false, true)) {
+                        Loggers.getLogger(MySqlFences.class).warn(CLUSTER_WARNING);
+                    }
+                })
+                .then(session.row(MySqlFenceSql.tryHold(tokens)))
+                .map(locked -> locked.number() == tokens.size());
     }
 
     @Override

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
 @ChangesJvm("the loggers")
-class UpdateWarningTest {
+class UncheckedLockWarningTest {
     @RegisterExtension
     final LogCapture log = new LogCapture("EnclosingLeases");
 
@@ -35,6 +35,19 @@ class UpdateWarningTest {
         assertThat(log.getErrContent())
                 .containsOnlyOnce("enclosing lock 'outer'")
                 .contains("Use write");
+    }
+
+    @Test
+    void warnsOnceOfAWriteUnderTooManyLocks() {
+        Mono<Void> call = guard.<Void>write(tx -> Mono.empty()).repeat(1).then();
+        for (int i = 0; i < 102; i++) {
+            Mono<Void> inner = call;
+            call = guard.withLock(locks, request("lock " + i), lease -> inner);
+        }
+
+        call.then(locks.close()).block(PATIENCE);
+
+        assertThat(log.getErrContent()).containsOnlyOnce("more than 100 enclosing locks");
     }
 
     private static LockRequest request(String name) {
