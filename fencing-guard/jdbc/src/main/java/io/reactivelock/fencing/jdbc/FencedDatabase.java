@@ -115,7 +115,7 @@ final class FencedDatabase {
                 continue;
             }
             if (hasAdvancedInWholePool(pool.lastAddress(), lease)) {
-                guard.fenced(lease.name(), lease.token());
+                guard.noteAdvanced(lease.name(), lease.token());
             } else if (bound.isHeld() && hasWarnedOfOtherLease.compareAndSet(false, true)) {
                 Loggers.getLogger(JdbcFencingGuard.class)
                         .warn(

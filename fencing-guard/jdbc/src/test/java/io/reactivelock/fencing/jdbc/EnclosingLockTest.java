@@ -73,6 +73,26 @@ class EnclosingLockTest {
         assertThat(database.number("SELECT count(*) FROM log")).isZero();
     }
 
+    @Test
+    void toleratesARepeatedAdvanceOfSuchALock() throws SQLException {
+        DataSource snapshots = Driver.POSTGRESQL.connections(
+                database, database.host(), database.port(), Map.of(Database.ISOLATION, "repeatable read"));
+        JdbcFencingGuard writer = JdbcFencingGuard.create(snapshots, PATIENT);
+
+        plain.guard(JdbcFencingGuard.create(snapshots, PATIENT))
+                .runWithLock(
+                        request("outer"),
+                        outer -> plain.runWithLock(
+                                request("inner"),
+                                inner -> writer.write("inner", inner.token(), tx -> {
+                                    guard.advance("outer", outer.token()).block(PATIENCE);
+                                    return tx.createStatement()
+                                            .executeUpdate("INSERT INTO log (resource) VALUES ('inner')");
+                                })));
+
+        assertThat(database.number("SELECT count(*) FROM log")).isOne();
+    }
+
     private void takeOver(Lease lease) {
         guard.advance(lease.name(), Database.token(lease.token().value() + 1)).block(PATIENCE);
     }
