@@ -1,8 +1,10 @@
 package shop;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.agroal.api.AgroalPoolInterceptor;
 import io.quarkus.hibernate.orm.PersistenceUnitExtension;
 import io.quarkus.hibernate.orm.runtime.tenant.TenantResolver;
 import io.quarkus.test.QuarkusUnitTest;
@@ -102,6 +104,18 @@ class TenantsTest {
     }
 
     @Singleton
+    static class PlainJdbc implements AgroalPoolInterceptor {
+        volatile String tenant;
+
+        @Override
+        public void onConnectionAcquire(Connection connection) {
+            if (tenant != null) {
+                assertThatNoException().isThrownBy(() -> connection.setSchema(tenant));
+            }
+        }
+    }
+
+    @Singleton
     static class Store {
         @Inject
         EntityManager entities;
@@ -112,6 +126,7 @@ class TenantsTest {
         int sell(String tenant, Runnable meanwhile) {
             Tenants.current = tenant;
             Shelf shelf = entities.find(Shelf.class, 0);
+            entities.createNativeQuery("SET LOCAL search_path = " + tenant + ", extra").executeUpdate();
             meanwhile.run();
             return ++shelf.sold;
         }
@@ -126,23 +141,32 @@ class TenantsTest {
     @Inject
     DataSource pool;
 
+    @Inject
+    PlainJdbc plainJdbc;
+
     @Test
     void allTenantsUseTheExistingFences() throws SQLException {
         for (int sale = 1; sale <= 5; sale++) {
             assertThat(store.sell("north", () -> {})).isEqualTo(sale);
             assertThat(store.sell("south", () -> {})).isEqualTo(sale);
+            assertThat(query("SHOW search_path")).doesNotContain("extra");
         }
+        plainJdbc.tenant = "south";
+        assertThat(query("SHOW search_path")).isEqualTo("south");
+
         Runnable takeOver = () -> guard.fenceOff("shelf", HeldLock.current().orElseThrow().token().value())
                 .block();
         assertThatThrownBy(() -> store.sell("south", takeOver)).isInstanceOf(StaleTokenException.class);
+        assertThat(query("SELECT string_agg(schemaname, ' ') FROM pg_tables"
+                        + " WHERE tablename IN ('fencing_guard', 'reactive_lock')"))
+                .isEqualTo("north north");
+    }
 
+    private String query(String sql) throws SQLException {
         try (Connection connection = pool.getConnection();
-                ResultSet schemas = connection
-                        .createStatement()
-                        .executeQuery("SELECT string_agg(schemaname, ' ') FROM pg_tables"
-                                + " WHERE tablename IN ('fencing_guard', 'reactive_lock')")) {
-            schemas.next();
-            assertThat(schemas.getString(1)).isEqualTo("north north");
+                ResultSet rows = connection.createStatement().executeQuery(sql)) {
+            rows.next();
+            return rows.getString(1);
         }
     }
 }

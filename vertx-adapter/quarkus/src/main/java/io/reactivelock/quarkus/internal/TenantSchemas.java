@@ -2,6 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.agroal.api.AgroalPoolInterceptor;
 import io.quarkus.hibernate.orm.runtime.tenant.TenantResolver;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.quarkus.Locked;
 import jakarta.enterprise.context.control.ActivateRequestContext;
 import jakarta.enterprise.inject.Any;
@@ -13,27 +14,24 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
  * Keeps the guard and the locks in one schema if each tenant has its own. Hibernate returns a connection to the pool
- * with a tenant's schema, and Agroal does not reset it. The library borrows its connections outside JTA transactions,
- * so each such checkout returns to the <em>home</em>: the schema in which a new connection starts.
+ * with a tenant's schema, and Agroal does not reset it. The library borrows on its own threads, so each checkout there
+ * returns to the <em>home</em>: the schema in which the pool's first connection starts. The application's checkouts
+ * keep their schema, which its own interceptor may have just selected.
  */
 @Singleton
 class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
 
-    private static final String SCHEMAS_WITH_TABLES = "SELECT DISTINCT table_schema FROM information_schema.tables"
-            + " WHERE table_name IN ('fencing_guard', 'reactive_lock') AND ";
-
     private final Instance<TenantResolver> resolvers;
     private volatile @Nullable List<String> defaultTenants;
 
-    /** A search path on PostgreSQL. It is empty if the driver has no schemas, as with MySQL by default. */
+    /** A search path on PostgreSQL, and a database on MySQL. It is empty if there is none. */
     private volatile @Nullable String home;
 
     private volatile boolean isSettled;
@@ -49,6 +47,12 @@ class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
                 resolvers.stream().map(TenantResolver::getDefaultTenantId).toList();
     }
 
+    /** Follows the application's interceptors, so that none of them moves a connection of the library again. */
+    @Override
+    public int getPriority() {
+        return Integer.MAX_VALUE;
+    }
+
     /** Does not throw, because Agroal would then lose a place in the pool. The borrower finds the connection closed. */
     @Override
     public void onConnectionAcquire(Connection connection) {
@@ -57,7 +61,7 @@ class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
                 recordHome(connection);
             }
             List<String> tenants = defaultTenants;
-            if (tenants != null && connection.getAutoCommit()) {
+            if (tenants != null && isLibraryThread()) {
                 if (!isSettled) {
                     settle(connection, tenants);
                 }
@@ -67,6 +71,11 @@ class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
             LOG.warn("Closing a connection whose schema could not be reset: {}", e.toString());
             close(connection);
         }
+    }
+
+    private static boolean isLibraryThread() {
+        String name = Thread.currentThread().getName();
+        return name.startsWith("fencing-guard-jdbc") || name.startsWith("reactive-lock-jdbc");
     }
 
     /** Runs before the first checkout ends, so no borrower has changed this connection. */
@@ -85,13 +94,17 @@ class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
             return;
         }
         select(connection, home);
-        String isHome =
-                isPostgres(connection) ? "table_schema = ANY (current_schemas(false))" : "table_schema = DATABASE()";
-        List<String> own = query(connection, SCHEMAS_WITH_TABLES + isHome);
-        List<String> others = query(connection, SCHEMAS_WITH_TABLES + "NOT (" + isHome + ")");
+        List<String> others = query(
+                connection,
+                "SELECT DISTINCT table_schema FROM information_schema.tables"
+                        + " WHERE table_name IN ('fencing_guard', 'reactive_lock')");
+        boolean isAtHome = others.removeAll(
+                isPostgres(connection)
+                        ? query(connection, "SELECT unnest(current_schemas(false))")
+                        : List.of(String.valueOf(home)));
         others.retainAll(tenants);
-        if (own.isEmpty() && others.size() == 1) {
-            connection.setSchema(others.get(0));
+        if (!isAtHome && others.size() == 1) {
+            setSchema(connection, others.get(0));
             home = current(connection);
             LOG.warn(
                     "The tables of the guard or the locks are in the tenant schema {}, so all tenants use them there."
@@ -117,20 +130,27 @@ class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
     }
 
     private static String current(Connection connection) throws SQLException {
-        return isPostgres(connection)
-                ? query(connection, "SHOW search_path").get(0)
-                : Objects.requireNonNullElse(connection.getSchema(), "");
+        String sql = isPostgres(connection) ? "SHOW search_path" : "SELECT COALESCE(DATABASE(), '')";
+        return JdbcFencingGuard.supports(connection) ? query(connection, sql).get(0) : "";
     }
 
+    /** In a transaction, the search path is local. Restoring a tenant's local one must not pass it to the session. */
     private static void select(Connection connection, @Nullable String schema) throws SQLException {
         if (schema == null || schema.isEmpty()) {
             return;
         }
         if (isPostgres(connection)) {
-            query(connection, "SELECT pg_catalog.set_config('search_path', ?, false)", schema);
+            boolean isLocal = !connection.getAutoCommit();
+            query(connection, "SELECT pg_catalog.set_config('search_path', ?, " + isLocal + ")", schema);
         } else {
-            connection.setSchema(schema);
+            setSchema(connection, schema);
         }
+    }
+
+    /** A driver ignores one of these calls. MySQL's drivers treat a database as a catalog by default. */
+    private static void setSchema(Connection connection, String schema) throws SQLException {
+        connection.setSchema(schema);
+        connection.setCatalog(schema);
     }
 
     private static boolean isPostgres(Connection connection) throws SQLException {
