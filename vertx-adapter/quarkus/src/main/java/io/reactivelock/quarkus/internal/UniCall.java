@@ -20,14 +20,14 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a method in {@code sessions.write} inside {@code guard.withLock}. Its {@code @WithTransaction} joins that write.
  *
  * @param fence null if the method is not fenced
- * @param mayBlock whether the method stays off the event loop if its caller is
+ * @param mayBlock whether the method stays off the event loop if its caller is. Hibernate Reactive needs the event loop,
+ *     and any method could open a session.
  */
 record UniCall(
         LockedMethod method,
@@ -39,7 +39,8 @@ record UniCall(
 
     static UniCall of(LockedMethod method, LockClient locks, @Nullable Fence fence, @Nullable JobMethod job) {
         LockClient used = job == null ? locks : new SingleTryLockClient(locks, false);
-        return new UniCall(method, MutinyLockClient.create(used), fence, job, fence == null && mayBlock(method));
+        boolean mayBlock = !Feature.present().contains(Feature.HIBERNATE_REACTIVE);
+        return new UniCall(method, MutinyLockClient.create(used), fence, job, mayBlock);
     }
 
     @Override
@@ -61,20 +62,6 @@ record UniCall(
                 throw new IllegalStateException(
                         method.name() + " was called while " + SessionState.OPEN_SESSION_ADVICE);
         });
-    }
-
-    /** Hibernate Reactive needs the event loop. With it, a method must declare that it blocks, and open no session. */
-    static boolean mayBlock(LockedMethod method) {
-        if (Stream.of("WithTransaction", "WithSession", "WithSessionOnDemand")
-                .anyMatch(name -> method.annotation("io.quarkus.hibernate.reactive.panache.common." + name)
-                        .isPresent())) {
-            return false;
-        }
-        return !Feature.present().contains(Feature.HIBERNATE_REACTIVE)
-                || method.transactionType().isPresent()
-                || Stream.of("Blocking", "RunOnVirtualThread")
-                        .anyMatch(name -> method.annotation("io.smallrye.common.annotation." + name)
-                                .isPresent());
     }
 
     private Uni<Object> runOnWorker(Object[] arguments, Callable<?> body) {

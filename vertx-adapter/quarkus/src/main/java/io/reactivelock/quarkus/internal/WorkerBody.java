@@ -1,17 +1,21 @@
 package io.reactivelock.quarkus.internal;
 
+import io.reactivelock.sql.internal.RetryingExecutor;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
-import reactor.core.scheduler.Schedulers;
 
 /**
  * Calls a method that returns a {@code Uni} on a thread that may block, as its caller's could. The lock is granted on
  * an event loop or on a thread of the client. Each subscription has its own instance.
  */
 final class WorkerBody {
+    private static final Executor UNBOUNDED =
+            RetryingExecutor.cached(task -> RetryingExecutor.newThread("reactive-lock-worker", task), 10);
+
     private final AtomicBoolean isClaimed = new AtomicBoolean();
     private final CompletableFuture<Void> returned = new CompletableFuture<>();
 
@@ -38,13 +42,9 @@ final class WorkerBody {
 
     /**
      * Quarkus's workers inherit the event loop's context. A caller that has left the event loop is waiting for the
-     * result, and many such callers could occupy all workers.
+     * result, and many such callers could occupy all threads of a bounded pool.
      */
     private static void execute(Runnable task) {
-        if (Infrastructure.canCallerThreadBeBlocked()) {
-            Schedulers.boundedElastic().schedule(task);
-        } else {
-            Infrastructure.getDefaultWorkerPool().execute(task);
-        }
+        (Infrastructure.canCallerThreadBeBlocked() ? UNBOUNDED : Infrastructure.getDefaultWorkerPool()).execute(task);
     }
 }

@@ -2,40 +2,44 @@ package io.reactivelock.quarkus.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
+import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.smallrye.common.annotation.Blocking;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.subscription.Cancellable;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import reactor.core.scheduler.Schedulers;
 
 class WorkerBodyTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
-    @Blocking
-    static class Shop {
+    interface Shop {
+        @Blocking
         @Locked(value = "item", fenced = false)
-        Uni<Void> plain() {
-            return Uni.createFrom().voidItem();
-        }
-
-        @Locked(value = "item", fenced = false)
-        @WithTransaction
-        Uni<Void> withSession() {
-            return plain();
-        }
+        Uni<Void> sell();
     }
 
     @Test
-    void aReactiveSessionKeepsAMethodOfABlockingClassOnTheEventLoop() {
-        assertThat(List.of("plain", "withSession"))
-                .map(name ->
-                        UniCall.mayBlock(LockedMethod.of(Fixtures.method(Shop.class, name), LockRequest.of("any"))))
-                .containsExactly(true, false);
+    void hibernateReactiveKeepsABlockingMethodOnTheEventLoop() {
+        LockedMethod method = LockedMethod.of(Fixtures.method(Shop.class, "sell"), LockRequest.of("any"));
+        LockClient locks = LockClient.create(InMemoryLockBackend.create());
+
+        assertThat(UniCall.of(method, locks, null, null).mayBlock()).isFalse();
+        locks.close().block();
+    }
+
+    @Test
+    void aNestedCallNeverWaitsForAThread() {
+        assertThat(nest(Schedulers.DEFAULT_BOUNDED_ELASTIC_SIZE)).isEqualTo("done");
+    }
+
+    private static Object nest(int depth) {
+        Uni<?> call = new WorkerBody().call(() -> Uni.createFrom().item(depth == 0 ? "done" : nest(depth - 1)));
+        return call.await().atMost(PATIENCE);
     }
 
     @Test
