@@ -43,8 +43,6 @@ class Lifecycle {
             Instance<GuardedDatabase> databases,
             LockedCalls calls,
             LockBeans beans) {
-        settings.unknownKeys.forEach(
-                key -> LOG.warn("The property {} has no effect in Quarkus; see docs/quarkus.md", key));
         settings.warnings.forEach(LOG::warn);
         if (!settings.enforcedTables.isEmpty()
                 && (usage.hasFencedMethod(false) || !Feature.present().contains(Feature.SQL_CLIENT))) {

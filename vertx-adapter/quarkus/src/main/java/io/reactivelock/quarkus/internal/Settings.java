@@ -38,9 +38,7 @@ final class Settings {
     final Optional<Duration> cleanupAge;
     final Map<String, String> enforcedTables = new TreeMap<>();
 
-    /** The keys that the constructor has not read, such as those that only Spring has. */
-    final Set<String> unknownKeys = new HashSet<>();
-
+    /** Reports doubtful values, and keys that the constructor has not read, such as those that only Spring has. */
     final List<String> warnings = new ArrayList<>();
 
     private final Config config;
@@ -50,6 +48,7 @@ final class Settings {
         this.config = config;
         for (String key : config.getPropertyNames()) {
             if (key.startsWith(ENFORCE)) {
+                knownKeys.add(key);
                 config.getOptionalValue(key, String.class)
                         .ifPresent(sql -> enforcedTables.put(key.substring(ENFORCE.length()), sql));
             }
@@ -72,7 +71,7 @@ final class Settings {
         defaults = duration("defaults.max-hold", request::maxHold).orElse(request);
         for (String key : config.getPropertyNames()) {
             if (isIgnored(key)) {
-                unknownKeys.add(key);
+                warnings.add("The property " + key + " has no effect in Quarkus; see docs/quarkus.md");
             }
         }
     }
@@ -82,18 +81,17 @@ final class Settings {
      * counts as read if its property has a value.
      */
     private boolean isIgnored(String key) {
-        String plain = withoutSeparators(key);
-        if (!plain.startsWith("reactivelock") || key.startsWith(ENFORCE) || !key.contains(".")) {
-            return false;
-        }
         if (key.startsWith(PREFIX)) {
             return !knownKeys.contains(key);
         }
-        return knownKeys.stream()
-                .filter(known -> withoutSeparators(known).equals(plain))
-                .findAny()
-                .map(known -> get(known, "").isEmpty() && !get(key, "").isEmpty())
-                .orElse(key.startsWith("reactive.lock.") && !key.startsWith("reactive.lock.fencing.enforce."));
+        String plain = withoutSeparators(key);
+        return key.contains(".")
+                && plain.startsWith("reactivelock")
+                && knownKeys.stream()
+                        .filter(known -> withoutSeparators(known).equals(plain))
+                        .findAny()
+                        .map(known -> get(known, "").isEmpty() && !get(key, "").isEmpty())
+                        .orElse(key.startsWith("reactive.lock."));
     }
 
     private static String withoutSeparators(String key) {

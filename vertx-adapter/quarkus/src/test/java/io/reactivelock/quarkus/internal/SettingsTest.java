@@ -52,10 +52,17 @@ class SettingsTest {
                 "reactive.lock.key.prefix=shop",
                 "reactive.lock.redis.uri=redis://localhost",
                 "reactivelock.store=jdbc",
+                "reactive.lock.fencing.enforce.item=sku",
+                "reactive.lock.fencing.enforce.cart=id",
                 "reactive-lock.fencing.enforce.item=sku");
 
-        assertThat(settings.unknownKeys)
-                .containsExactlyInAnyOrder("reactive-lock.lease-time", "reactive.lock.redis.uri", "reactivelock.store");
+        assertThat(settings.warnings)
+                .map(warning -> warning.split(" ", -1)[2])
+                .containsExactlyInAnyOrder(
+                        "reactive-lock.lease-time",
+                        "reactive.lock.redis.uri",
+                        "reactivelock.store",
+                        "reactive.lock.fencing.enforce.cart");
         assertThat(settings.enforcedTables).isEqualTo(Map.of("item", "sku"));
     }
 
