@@ -2,6 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.quarkus.internal.NameTemplate.Placeholder;
 import io.reactivelock.shared.internal.AnnotatedLocks;
 import io.smallrye.mutiny.Uni;
 import jakarta.transaction.Transactional;
@@ -33,7 +34,8 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
         List<NameTemplate> names = Stream.of(locked.value())
                 .map(name -> NameTemplate.of(name, source, locked.each()))
                 .toList();
-        if (locked.each() && names.stream().noneMatch(NameTemplate::hasCollection)) {
+        if (locked.each()
+                && names.stream().flatMap(name -> name.placeholders().stream()).noneMatch(Placeholder::isCollection)) {
             throw new IllegalArgumentException("each = true needs a collection or an array, as in item:{skus}");
         }
         return new LockedMethod(source, locked, names, options);

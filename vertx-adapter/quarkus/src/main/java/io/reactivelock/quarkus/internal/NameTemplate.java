@@ -19,8 +19,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Function;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -30,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * A lock name with placeholders such as {@code {sku}} and {@code {order.id}}.
  *
  * @param group the name under which meters count its locks
- * @param parts each returns its text, or the text of each element of its collection
+ * @param literals the texts before, between and after the placeholders
  */
-record NameTemplate(String text, String group, List<Function<Object[], List<String>>> parts, boolean hasCollection) {
+record NameTemplate(String text, String group, List<String> literals, List<Placeholder> placeholders) {
     private static final Pattern PLACEHOLDER = Pattern.compile("(?<![#$])\\{(\\w+(?:\\.\\w+)*)}");
 
     /** The remains of a mistyped placeholder, with which all calls would share one lock. */
@@ -59,34 +57,28 @@ record NameTemplate(String text, String group, List<Function<Object[], List<Stri
             throw new IllegalArgumentException(
                     "a lock name must look like item:{sku} or order:{order.id}, but was '" + template + "'");
         }
-        List<Function<Object[], List<String>>> parts = new ArrayList<>();
-        boolean hasCollection = false;
-        Matcher placeholders = PLACEHOLDER.matcher(template);
-        for (String literal : PLACEHOLDER.split(template, -1)) {
-            parts.add(arguments -> List.of(literal));
-            if (placeholders.find()) {
-                Placeholder placeholder = placeholder(placeholders.group(1), method);
-                if (placeholder.isCollection() && (hasCollection || !allowsCollection)) {
-                    throw new IllegalArgumentException(
-                            "{" + placeholder.path() + "} is a collection, which needs each ="
-                                    + " true, and must be the only one in its lock name");
-                }
-                hasCollection |= placeholder.isCollection();
-                parts.add(placeholder::read);
-            }
+        List<Placeholder> placeholders = PLACEHOLDER
+                .matcher(template)
+                .results()
+                .map(match -> placeholder(match.group(1), method))
+                .toList();
+        if (placeholders.stream().filter(Placeholder::isCollection).count() > (allowsCollection ? 1 : 0)) {
+            throw new IllegalArgumentException(
+                    "a collection needs each = true, and must be the only one in " + template);
         }
         // The request rejects a template that is too long, or has characters that no lock name may have.
         String group = AnnotatedLocks.groupOf(LockRequest.of(template).name(), "{");
-        return new NameTemplate(template, group, parts, hasCollection);
+        return new NameTemplate(template, group, List.of(PLACEHOLDER.split(template, -1)), placeholders);
     }
 
     /** Returns the name, or one for each element of the collection. */
     List<String> resolve(Object[] arguments) {
-        List<String> names = List.of("");
-        for (Function<Object[], List<String>> part : parts) {
-            List<String> texts = part.apply(arguments);
+        List<String> names = List.of(literals.get(0));
+        for (int i = 0; i < placeholders.size(); i++) {
+            List<String> values = placeholders.get(i).read(arguments);
+            String literal = literals.get(i + 1);
             names = names.stream()
-                    .flatMap(start -> texts.stream().map(start::concat))
+                    .flatMap(start -> values.stream().map(value -> start + value + literal))
                     .toList();
         }
         return names;
@@ -119,8 +111,7 @@ record NameTemplate(String text, String group, List<Function<Object[], List<Stri
         return new Placeholder(path, index, getters, type, isCollection);
     }
 
-    private record Placeholder(
-            String path, int index, List<MethodHandle> getters, Class<?> type, boolean isCollection) {
+    record Placeholder(String path, int index, List<MethodHandle> getters, Class<?> type, boolean isCollection) {
         List<String> read(Object[] arguments) {
             Object value = arguments[index];
             try {
