@@ -1,8 +1,7 @@
 package variants;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.quarkus.test.QuarkusUnitTest;
 import io.reactivelock.quarkus.Locked;
@@ -40,19 +39,14 @@ class ValidationTest {
     Shop shop;
 
     @Test
-    void validationReportsAnArgumentThatGivesNoLockName() {
-        assertThatThrownBy(() -> shop.sell(null)).isInstanceOf(ConstraintViolationException.class);
-
-        assertThat(shop.sell(List.of("a", "b")).await().atMost(Applications.PATIENCE))
-                .isEqualTo(2);
+    void anArgumentThatGivesNoLockNameFailsTheUni() {
+        assertThat(failure(null)).isInstanceOf(ConstraintViolationException.class);
+        assertThat(failure(List.of())).isInstanceOf(IllegalArgumentException.class).hasMessageContaining("has no lock");
+        assertThat(failure(List.of("a", "b"))).isNull();
     }
 
-    @Test
-    void aValidArgumentWithoutALockNameFailsTheUni() {
-        Uni<Integer> sale = shop.sell(List.of());
-
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> sale.await().atMost(Applications.PATIENCE))
-                .withMessageContaining("has no lock");
+    private Throwable failure(List<String> skus) {
+        Uni<Integer> sale = shop.sell(skus);
+        return catchThrowable(() -> sale.await().atMost(Applications.PATIENCE));
     }
 }

@@ -7,6 +7,7 @@ import io.reactivelock.recipes.internal.JobMethod;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,8 +27,8 @@ record BlockingCall(
     }
 
     @Override
-    public @Nullable Object invoke(Object[] arguments, Callable<?> body) throws Exception {
-        CallLocks locks = method.locksFor(arguments);
+    public @Nullable Object invoke(Supplier<CallLocks> names, Callable<?> body) throws Exception {
+        CallLocks locks = names.get();
         if (jta != null) {
             jta.requireNoEarlierTransaction(method, locks);
         }

@@ -5,8 +5,8 @@ import jakarta.enterprise.inject.spi.BeanContainer;
 import jakarta.enterprise.inject.spi.InterceptionType;
 import jakarta.enterprise.inject.spi.Interceptor;
 import jakarta.interceptor.InvocationContext;
-import java.lang.annotation.Annotation;
 import java.lang.reflect.Proxy;
+import reactor.core.Exceptions;
 
 /**
  * Lets Bean Validation report an argument from which no lock name can be built. It would otherwise run only inside the
@@ -15,23 +15,21 @@ import java.lang.reflect.Proxy;
 final class EarlyValidation {
     private EarlyValidation() {}
 
-    /** Throws the violations of a validated call that has no lock name. Neither the method nor its transaction runs. */
-    static void run(BeanContainer beans, InvocationContext call, LockedMethod method) throws Exception {
-        for (Annotation binding : call.getInterceptorBindings()) {
-            if (binding.annotationType().getName().startsWith("io.quarkus.hibernate.validator.")) {
-                try {
-                    method.locksFor(call.getParameters());
-                } catch (IllegalArgumentException noName) {
-                    for (Interceptor<?> each : beans.resolveInterceptors(InterceptionType.AROUND_INVOKE, binding)) {
-                        validate(beans, each, call, noName);
-                    }
-                }
-            }
+    /** Returns the locks of a call, or throws. Neither the method nor its transaction runs. */
+    static CallLocks locksFor(BeanContainer beans, InvocationContext call, LockedMethod method) {
+        try {
+            return method.locksFor(call.getParameters());
+        } catch (IllegalArgumentException noName) {
+            call.getInterceptorBindings().stream()
+                    .filter(binding -> binding.annotationType().getName().startsWith("io.quarkus.hibernate.validator."))
+                    .flatMap(binding -> beans.resolveInterceptors(InterceptionType.AROUND_INVOKE, binding).stream())
+                    .forEach(validator -> validate(beans, validator, call, noName));
+            throw noName;
         }
     }
 
     private static <T> void validate(
-            BeanContainer beans, Interceptor<T> validator, InvocationContext call, Exception noName) throws Exception {
+            BeanContainer beans, Interceptor<T> validator, InvocationContext call, Exception noName) {
         InvocationContext stopped = (InvocationContext) Proxy.newProxyInstance(
                 InvocationContext.class.getClassLoader(),
                 new Class<?>[] {InvocationContext.class},
@@ -44,11 +42,8 @@ final class EarlyValidation {
         CreationalContext<T> context = beans.createCreationalContext(validator);
         try {
             validator.intercept(InterceptionType.AROUND_INVOKE, validator.create(context), stopped);
-        } catch (IllegalArgumentException e) {
-            // If the arguments are valid, the call itself reports the name, which a Uni does in its result.
-            if (!e.equals(noName)) {
-                throw e;
-            }
+        } catch (Exception e) {
+            throw Exceptions.propagate(e);
         } finally {
             context.release();
         }

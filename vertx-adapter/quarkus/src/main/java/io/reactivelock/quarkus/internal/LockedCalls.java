@@ -11,6 +11,7 @@ import java.lang.reflect.Method;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.util.Loggers;
 
@@ -32,7 +33,7 @@ class LockedCalls {
         LockedMethod method();
 
         @Nullable
-        Object invoke(Object[] arguments, Callable<?> body) throws Exception;
+        Object invoke(Supplier<CallLocks> names, Callable<?> body) throws Exception;
     }
 
     LockedCalls(

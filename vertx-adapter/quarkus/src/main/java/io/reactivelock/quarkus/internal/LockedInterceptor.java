@@ -29,7 +29,6 @@ class LockedInterceptor {
     @Nullable
     Object lock(InvocationContext invocation) throws Exception {
         LockedCalls.Call call = calls.of(invocation.getMethod());
-        EarlyValidation.run(beans, invocation, call.method());
-        return call.invoke(invocation.getParameters(), invocation::proceed);
+        return call.invoke(() -> EarlyValidation.locksFor(beans, invocation, call.method()), invocation::proceed);
     }
 }

@@ -19,6 +19,7 @@ import io.smallrye.mutiny.infrastructure.Infrastructure;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -44,34 +45,34 @@ record UniCall(
     }
 
     @Override
-    public Uni<Object> invoke(Object[] arguments, Callable<?> body) {
+    public Uni<Object> invoke(Supplier<CallLocks> names, Callable<?> body) {
         if (fence == null) {
             boolean isOnWorker = mayBlock && Infrastructure.canCallerThreadBeBlocked();
             return Uni.createFrom()
                     .deferred(() -> isOnWorker && Infrastructure.canCallerThreadBeBlocked()
-                            ? runOnWorker(arguments, body)
-                            : run(arguments, body));
+                            ? runOnWorker(names, body)
+                            : run(names, body));
         }
         return Caller.uni(Caller::sessionState).chain(state -> switch (state) {
-            case NONE, TRANSACTION -> run(arguments, body);
+            case NONE, TRANSACTION -> run(names, body);
             // The transaction of a test can never commit, so it needs no fence.
             case ROLLBACK_ONLY ->
                 (LaunchMode.current() == LaunchMode.TEST ? new UniCall(method, client, null, job, false) : this)
-                        .run(arguments, body);
+                        .run(names, body);
             case OPEN ->
                 throw new IllegalStateException(
                         method.name() + " was called while " + SessionState.OPEN_SESSION_ADVICE);
         });
     }
 
-    private Uni<Object> runOnWorker(Object[] arguments, Callable<?> body) {
+    private Uni<Object> runOnWorker(Supplier<CallLocks> names, Callable<?> body) {
         WorkerBody worker = new WorkerBody();
         Uni<?> placed = worker.call(() -> proceed(body));
-        return worker.around(run(arguments, () -> placed));
+        return worker.around(run(names, () -> placed));
     }
 
-    private Uni<Object> run(Object[] arguments, Callable<?> body) {
-        CallLocks locks = method.locksFor(arguments);
+    private Uni<Object> run(Supplier<CallLocks> names, Callable<?> body) {
+        CallLocks locks = names.get();
         boolean hasOwnTransaction = fence != null
                 || method.annotation(MethodValidator.WITH_TRANSACTION).isPresent();
         Callable<?> work = hasOwnTransaction ? () -> allowNestedCalls(locks, body) : body;

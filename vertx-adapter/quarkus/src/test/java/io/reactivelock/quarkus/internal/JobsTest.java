@@ -76,11 +76,14 @@ class JobsTest {
         JobMethod job = jobs.register(method, locks);
         if (isReactive) {
             UniCall.of(method, locks, null, job)
-                    .invoke(new Object[0], () -> Uni.createFrom().voidItem().invoke(work))
+                    .invoke(
+                            () -> method.locksFor(new Object[0]),
+                            () -> Uni.createFrom().voidItem().invoke(work))
                     .await()
                     .atMost(Waiting.PATIENCE);
         } else {
-            BlockingCall.of(method, locks, null, job).invoke(new Object[0], Executors.callable(work));
+            BlockingCall.of(method, locks, null, job)
+                    .invoke(() -> method.locksFor(new Object[0]), Executors.callable(work));
         }
     }
 }
