@@ -28,6 +28,8 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
+import org.hibernate.CacheMode;
+import org.hibernate.Session;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -35,6 +37,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Qualifier;
+import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -227,10 +230,17 @@ class JpaOnPostgresTest extends JpaContract {
         }
     }
 
+    static class EarlyFactory {
+        @Bean
+        static BeanPostProcessor dependent(EntityManagerFactory factory) {
+            return new BeanPostProcessor() {};
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void onlyCodeUnderALockBypassesTheSecondLevelCache(boolean bypass, CapturedOutput output) {
-        try (ConfigurableApplicationContext context = application(newDatabase())
+        try (ConfigurableApplicationContext context = application(newDatabase(), EarlyFactory.class)
                 .run(
                         "--reactive-lock.initialize-schema=always",
                         "--cache=ALL",
@@ -263,6 +273,9 @@ class JpaOnPostgresTest extends JpaContract {
             try (EntityManager openInView = factory.createEntityManager()) {
                 TransactionSynchronizationManager.bindResource(factory, new EntityManagerHolder(openInView));
                 readEachWay.run();
+                Session session = openInView.unwrap(Session.class);
+                session.setCacheMode(CacheMode.IGNORE);
+                shop.lockUnfenced("a", () -> assertThat(session.getCacheMode()).isEqualTo(CacheMode.IGNORE));
             } finally {
                 TransactionSynchronizationManager.unbindResource(factory);
             }

@@ -19,6 +19,7 @@ import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.core.PriorityOrdered;
 import org.springframework.orm.jpa.AbstractEntityManagerFactoryBean;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.transaction.TransactionExecution;
@@ -38,7 +39,7 @@ import reactor.util.Loggers;
  * <p>A session that is opened under a lock always bypasses them. An older one, as with open-in-view, does so during a
  * locked method, and during a transaction that begins under a lock.
  */
-public final class CacheBypass implements BeanPostProcessor {
+public final class CacheBypass implements BeanPostProcessor, PriorityOrdered {
     /** The field of Spring's factory bean with the application's own initializer, for which it has no getter. */
     public static final String INITIALIZER = "entityManagerInitializer";
 
@@ -47,6 +48,12 @@ public final class CacheBypass implements BeanPostProcessor {
 
     private final List<AbstractEntityManagerFactoryBean> factories = new CopyOnWriteArrayList<>();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
+
+    /** Covers a factory on which another post-processor depends, and which Spring therefore creates early. */
+    @Override
+    public int getOrder() {
+        return LOWEST_PRECEDENCE;
+    }
 
     @Override
     public Object postProcessBeforeInitialization(Object bean, String name) {
@@ -142,6 +149,7 @@ public final class CacheBypass implements BeanPostProcessor {
                 ? own
                 : mode.getJpaRetrieveMode();
         session.setProperty(RETRIEVE_MODE, CacheRetrieveMode.BYPASS);
+        session.setCacheStoreMode(mode.getJpaStoreMode()); // the property has reset it
         return () -> {
             if (session.isOpen()) {
                 session.setProperty(RETRIEVE_MODE, property);
