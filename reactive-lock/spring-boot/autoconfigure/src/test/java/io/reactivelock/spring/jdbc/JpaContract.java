@@ -21,6 +21,7 @@ import jakarta.persistence.EntityManagerFactory;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -31,6 +32,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.springframework.boot.WebApplicationType;
@@ -46,6 +48,7 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
 import org.springframework.transaction.support.TransactionTemplate;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.Loggers;
 
 /** Blocking methods with JPA, whose locks and fences are in the application's database. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
@@ -59,6 +62,7 @@ abstract class JpaContract {
     JdbcTemplate other;
 
     private JdbcFencingGuard otherGuard;
+    private String url;
 
     /** Returns the JDBC URL of an empty schema, with the login. */
     abstract String newDatabase();
@@ -85,7 +89,7 @@ abstract class JpaContract {
 
     @BeforeAll
     void start() {
-        String url = newDatabase();
+        url = newDatabase();
         context = application(url).run("--reactive-lock.initialize-schema=always");
         sales = context.getBean(Sales.class);
         DriverManagerDataSource direct = new DriverManagerDataSource(url);
@@ -232,6 +236,29 @@ abstract class JpaContract {
             waiter.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         }
         assertThat(sold(sku)).isEqualTo(10 + JpaShop.POOL_SIZE);
+    }
+
+    @Test
+    @Tag("nightly")
+    void twoInstancesLoseSalesOfACachedEntityOnlyWithoutTheBypass() {
+        assertThat(storedOf1000Sales(true)).isEqualTo(1000);
+        assertThat(storedOf1000Sales(false)).isLessThan(1000);
+    }
+
+    private int storedOf1000Sales(boolean bypass) {
+        String sku = newItem();
+        String[] settings = {"--cache=ALL", "--reactive-lock.hibernate.bypass-cache=" + bypass};
+        try (ConfigurableApplicationContext first = application(url).run(settings);
+                ConfigurableApplicationContext second = application(url).run(settings)) {
+            for (int confirmed = 0; confirmed < 1000; confirmed += 2) {
+                CompletableFuture<Void> rival = CompletableFuture.runAsync(
+                        () -> first.getBean(Sales.class).sell(sku, () -> {}));
+                second.getBean(Sales.class).sell(sku, () -> {});
+                rival.join();
+            }
+        }
+        Loggers.getLogger(getClass()).info("Stored {} of 1000 sales with bypass-cache={}", sold(sku), bypass);
+        return sold(sku);
     }
 
     /** Binds an entity manager to the thread, as Spring's interceptor does for a request. */

@@ -14,6 +14,7 @@ import jakarta.persistence.Id;
 import jakarta.persistence.PersistenceContext;
 import jakarta.persistence.Table;
 import java.util.Map;
+import java.util.UUID;
 import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
@@ -53,6 +54,8 @@ class JpaShop {
         factory.setJpaPropertyMap(Map.of(
                 "hibernate.hbm2ddl.auto",
                 "update",
+                "hibernate.cache.region_prefix", // separates the caches of instances in one JVM
+                UUID.randomUUID().toString(),
                 "jakarta.persistence.sharedCache.mode",
                 environment.getProperty("cache", "NONE")));
         factory.setEntityManagerInitializer(entities -> entities.setProperty("shop.initialized", true));
