@@ -20,6 +20,7 @@ import java.util.logging.SimpleFormatter;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.StatelessSession;
+import org.hibernate.annotations.NamedQuery;
 import org.hibernate.annotations.NaturalId;
 import org.hibernate.annotations.NaturalIdCache;
 import org.junit.jupiter.api.Test;
@@ -37,13 +38,14 @@ class CachesTest {
             .setLogRecordPredicate(log -> String.valueOf(log.getMessage()).contains("second-level cache"))
             .assertLogRecords(logs -> assertThat(logs)
                     .extracting(new SimpleFormatter()::formatMessage)
-                    .satisfiesExactly(
-                            text -> assertThat(text).contains("mutable natural IDs of [shop.CachesTest$Shelf]"),
-                            text -> assertThat(text).contains("[shop.CachesTest$Store.withoutTransaction] can read")));
+                    .anyMatch(text -> text.contains("mutable natural IDs of [shop.CachesTest$Shelf]"))
+                    .anyMatch(text -> text.contains("The named queries [shelves] have"))
+                    .anyMatch(text -> text.contains("[shop.CachesTest$Store.withoutTransaction] can read")));
 
     @Entity(name = "Shelf")
     @Cacheable
     @NaturalIdCache
+    @NamedQuery(name = "shelves", query = "from Shelf")
     public static class Shelf {
         @Id
         public int id;

@@ -4,7 +4,6 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.Objects;
 
 /** The rules that the {@code @Locked} annotations of Spring and Quarkus share. */
@@ -39,13 +38,6 @@ public final class AnnotatedLocks {
             throw new IllegalArgumentException("the collection in " + template
                     + " is empty, so the call has no lock; pass an element, or skip the call");
         }
-    }
-
-    /** Returns the warning for entities whose cached natural IDs Hibernate reads in every cache mode. */
-    public static String naturalIdWarning(Collection<String> entities) {
-        return "Hibernate's second-level cache holds the mutable natural IDs of " + entities + ", which a lock cannot"
-                + " bypass. A holder can load the wrong entity after another instance has changed an ID. Remove"
-                + " @NaturalIdCache, or find these entities with a query";
     }
 
     /**

@@ -1,8 +1,8 @@
 package io.reactivelock.quarkus.internal;
 
 import io.quarkus.hibernate.orm.runtime.JPAConfig;
+import io.reactivelock.fencing.internal.hibernate.CacheInspector;
 import io.reactivelock.quarkus.Locked;
-import io.reactivelock.shared.internal.AnnotatedLocks;
 import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Startup;
 import jakarta.enterprise.inject.Instance;
@@ -33,23 +33,10 @@ class CacheWarnings {
 
     private static void inspect(JPAConfig hibernate, LockUsage usage, Settings settings) {
         Set<String> cached = new TreeSet<>();
-        Set<String> naturalIds = new TreeSet<>();
-        for (var unit : hibernate.getEntityManagerFactories()) {
-            unit.getItem2()
-                    .unwrap(SessionFactoryImplementor.class)
-                    .getMappingMetamodel()
-                    .forEachEntityDescriptor(entity -> {
-                        if (entity.canReadFromCache() && entity.isMutable()) {
-                            cached.add(entity.getEntityName());
-                        }
-                        if (entity.hasNaturalIdCache()
-                                && entity.getNaturalIdMapping().isMutable()) {
-                            naturalIds.add(entity.getEntityName());
-                        }
-                    });
-        }
-        if (!naturalIds.isEmpty()) {
-            LOG.warn(AnnotatedLocks.naturalIdWarning(naturalIds));
+        for (var named : hibernate.getEntityManagerFactories()) {
+            SessionFactoryImplementor unit = named.getItem2().unwrap(SessionFactoryImplementor.class);
+            cached.addAll(CacheInspector.cachedEntities(unit));
+            CacheInspector.warnings(unit).forEach(LOG::warn);
         }
         List<String> exposed = usage.methods().stream()
                 .map(method -> LockedMethod.of(method, settings.defaults))

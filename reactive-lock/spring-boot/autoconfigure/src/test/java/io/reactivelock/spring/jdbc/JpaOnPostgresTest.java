@@ -283,6 +283,7 @@ class JpaOnPostgresTest extends JpaContract {
             int locked = bypass ? 1 : 0;
             assertThat(reads).containsExactly(locked, 0, locked, 0, locked, 0, locked, 0);
             assertThat(output).doesNotContain("mutable natural IDs");
+            assertThat(output.getAll().contains("The named queries [skus]")).isEqualTo(bypass);
         }
     }
 

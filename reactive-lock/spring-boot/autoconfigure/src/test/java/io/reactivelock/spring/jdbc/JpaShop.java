@@ -19,6 +19,7 @@ import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
+import org.hibernate.annotations.NamedQuery;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -74,6 +75,7 @@ class JpaShop {
 
     @Entity
     @Table(name = "stock")
+    @NamedQuery(name = "skus", query = "select sku from JpaShop$Stock")
     static class Stock {
         @Id
         String sku = "";

@@ -1,8 +1,7 @@
 package io.reactivelock.spring.internal.pools;
 
+import io.reactivelock.fencing.internal.hibernate.CacheInspector;
 import io.reactivelock.shared.internal.AnnotatedLocks;
-import java.util.Set;
-import java.util.TreeSet;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.core.env.Environment;
@@ -11,7 +10,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Loggers;
 
-/** Warns about the part of Hibernate's cache that a lock cannot bypass. Loaded only with Hibernate. */
+/** Warns about the parts of Hibernate's cache that a lock cannot bypass. Loaded only with Hibernate. */
 final class SecondLevelCache {
     private SecondLevelCache() {}
 
@@ -31,16 +30,8 @@ final class SecondLevelCache {
     }
 
     private static void warnIfUsed(AbstractEntityManagerFactoryBean factory) {
-        Set<String> cached = new TreeSet<>();
         if (factory.getNativeEntityManagerFactory() instanceof SessionFactoryImplementor hibernate) {
-            hibernate.getMappingMetamodel().forEachEntityDescriptor(entity -> {
-                if (entity.hasNaturalIdCache() && entity.getNaturalIdMapping().isMutable()) {
-                    cached.add(entity.getEntityName());
-                }
-            });
-        }
-        if (!cached.isEmpty()) {
-            Loggers.getLogger(FencedPools.NAME).warn(AnnotatedLocks.naturalIdWarning(cached));
+            CacheInspector.warnings(hibernate).forEach(Loggers.getLogger(FencedPools.NAME)::warn);
         }
     }
 }
