@@ -51,6 +51,17 @@ class SeveralLocksTest {
         GuardDatabase newDatabase() {
             return Database.shared().another();
         }
+
+        @Test
+        void writeMayTurnReadOnlyUnderAnEnclosingLock() {
+            R2dbcFencingGuard atLevel = guardAt("repeatable read");
+            Mono<String> inner = atLevel.lockAndWrite(
+                    locks, request(1), tx -> write(tx).then(on(tx).run("SET TRANSACTION READ ONLY")));
+
+            atLevel.withLock(locks, request(0), lease -> inner).block(PATIENCE);
+
+            assertThat(written()).isOne();
+        }
     }
 
     @Nested
@@ -385,7 +396,7 @@ class SeveralLocksTest {
             assertThat(written()).isOne();
         }
 
-        private R2dbcFencingGuard guardAt(String level) {
+        R2dbcFencingGuard guardAt(String level) {
             Map<String, String> settings = Map.of(GuardDatabase.ISOLATION, level);
             return R2dbcFencingGuard.create(database.sessions(database.host(), database.port(), settings), PATIENT);
         }

@@ -21,6 +21,7 @@ record TentativeEntry(
     private static final String SAVEPOINT = "SAVEPOINT reactive_lock_entry";
     private static final String STALE = "FG001";
     private static final String SERIALIZATION_FAILURE = "40001";
+    private static final String READ_ONLY = "25006";
 
     /** Emits whether all fences have their tokens, and keep them until the transaction ends. */
     Mono<Boolean> tryEnter() {
@@ -41,14 +42,14 @@ record TentativeEntry(
                 .thenReturn(true)
                 .onErrorResume(error -> switch (String.valueOf(dialect.state(error))) {
                     case STALE -> undo.thenReturn(false);
-                    case SERIALIZATION_FAILURE -> undo.then(confirmOutsideSnapshot());
+                    case SERIALIZATION_FAILURE, READ_ONLY -> undo.then(confirmOutsideSnapshot());
                     default -> Mono.error(error);
                 });
     }
 
     /**
-     * Above READ COMMITTED, a transaction cannot read a fence that has changed since its snapshot, even if the holder
-     * has only repeated its advance. A second connection can, and the advisory locks keep its answer true.
+     * Above READ COMMITTED, the check fails if the holder has repeated its advance since the snapshot, or if the work
+     * has made its transaction read-only. A second connection can check, and the advisory locks keep its answer true.
      */
     private Mono<Boolean> confirmOutsideSnapshot() {
         FenceCall confirm = OrderedCalls.ofChecks(confirms);
