@@ -72,8 +72,8 @@ public @interface Locked {
     /**
      * Runs a {@code @Scheduled} method at most once per period across all instances. A period lasts from one {@code
      * cron} time to the next, or from one multiple of {@code every} since the epoch to the next. Later calls in a
-     * period are skipped, and so is a call that finds the lock held. If the schedule is {@code off} or the scheduler
-     * is disabled, the lock is an ordinary one.
+     * period are skipped, and so is a call that finds the lock held. The lock is an ordinary one if the schedule is
+     * {@code off}, or if the scheduler is disabled in test or dev mode.
      *
      * @return whether to limit the method to one run per period
      */
