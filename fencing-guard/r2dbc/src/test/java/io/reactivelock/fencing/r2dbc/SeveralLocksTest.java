@@ -296,6 +296,7 @@ class SeveralLocksTest {
 
         @Test
         void writeDoesNotCheckTheUncommittedAdvanceThatANestedCallHasFound() { // A17
+            advance(name(0), token(5)).block(PATIENCE);
             R2dbcFencingGuard atLevel = guardAt("serializable");
             LockRequest first = request(0).reentrant();
             Mono<String> nested = atLevel.withLock(locks, first, lease -> writeUnderSecondLock(atLevel));
