@@ -166,6 +166,11 @@
                     </artifactItem>
                     <artifactItem>
                       <groupId>io.agroal</groupId>
+                      <artifactId>agroal-api</artifactId>
+                      <version>2.8</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.agroal</groupId>
                       <artifactId>agroal-pool</artifactId>
                       <version>2.8</version>
                     </artifactItem>
@@ -313,6 +318,11 @@
                       <groupId>org.apache.tomcat</groupId>
                       <artifactId>tomcat-jdbc</artifactId>
                       <version>11.0.30</version>
+                    </artifactItem>
+                    <artifactItem>
+                      <groupId>io.agroal</groupId>
+                      <artifactId>agroal-api</artifactId>
+                      <version>3.0.1</version>
                     </artifactItem>
                     <artifactItem>
                       <groupId>io.agroal</groupId>

@@ -94,7 +94,8 @@ public final class JdbcLockBackend implements LockBackend {
     }
 
     /**
-     * Creates a backend. The call blocks: it connects to learn the database, unless the URL of a Hikari pool names it.
+     * Creates a backend. The call blocks: it connects to learn the database, unless the URL of a HikariCP or Agroal
+     * pool names it.
      *
      * @param dataSource the application's pool, or a plain {@code DataSource}; the backend never closes it
      * @return the backend

@@ -88,7 +88,7 @@ interface Source {
 
         @Override
         public Optional<String> url() {
-            return Optional.empty();
+            return KnownPools.url(dataSource);
         }
     }
 }

@@ -33,6 +33,10 @@ final class AgroalKind implements PoolKind {
     private static final ForeignType FACTORY_TYPE = named("io.agroal.pool.ConnectionFactory");
     private static final ForeignMember XA_SOURCE = field(FACTORY_TYPE, "xaDataSource");
     private static final ForeignMember CONNECT = method(FACTORY_TYPE, "createConnection");
+    private static final ForeignMember SETTINGS = field(FACTORY_TYPE, "configuration");
+    private static final ForeignType SETTINGS_TYPE =
+            named("io.agroal.api.configuration.AgroalConnectionFactoryConfiguration");
+    private static final ForeignMember URL = method(SETTINGS_TYPE, "jdbcUrl");
 
     private static final ForeignType WRAPPER_TYPE = named("io.agroal.pool.wrapper.ConnectionWrapper");
     private static final ForeignMember GET_HANDLER = method(WRAPPER_TYPE, "getHandler");
@@ -61,6 +65,11 @@ final class AgroalKind implements PoolKind {
         Object factory = FACTORY.of(POOL.of(pool));
         XAConnection adapter = XA_SOURCE.of(factory) == null ? (XAConnection) CONNECT.of(factory) : null;
         return adapter == null ? Optional.empty() : Optional.of(adapter.getConnection());
+    }
+
+    @Override
+    public Optional<String> url(Object pool) throws ReflectiveOperationException {
+        return Optional.ofNullable((String) URL.of(SETTINGS.of(FACTORY.of(POOL.of(pool)))));
     }
 
     /**

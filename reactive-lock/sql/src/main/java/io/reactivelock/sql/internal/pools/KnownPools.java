@@ -35,6 +35,8 @@ public final class KnownPools {
             "its login", "the guard borrows its second connection, which an exhausted pool delays", ADVICE);
     private static final HiddenPart ENTRIES =
             new HiddenPart("its entries", "it may hand out a connection that this library has closed", ADVICE);
+    private static final HiddenPart URL =
+            new HiddenPart("its URL", "the lock store needs its database at startup", ADVICE);
 
     private KnownPools() {}
 
@@ -64,6 +66,18 @@ public final class KnownPools {
             LOGIN.warnOnce(found.pool());
             return Optional.empty();
         }
+    }
+
+    /** Returns the JDBC URL of an Agroal pool without connecting, or empty for any other data source. */
+    public static Optional<String> url(DataSource source) {
+        return find(source).flatMap(found -> {
+            try {
+                return found.kind().url(found.pool());
+            } catch (ReflectiveOperationException | ClassCastException | LinkageError otherVersion) {
+                URL.warnOnce(found.pool());
+                return Optional.empty();
+            }
+        });
     }
 
     /** Finds a supported pool, which is the data source itself or is wrapped by it. */

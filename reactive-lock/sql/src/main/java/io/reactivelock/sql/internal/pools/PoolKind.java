@@ -51,6 +51,11 @@ interface PoolKind {
         return Optional.empty();
     }
 
+    /** Returns the pool's JDBC URL, for a pool that has no {@link #unpooledSource} to tell it. */
+    default Optional<String> url(Object pool) throws ReflectiveOperationException {
+        return Optional.empty();
+    }
+
     /**
      * Returns whether {@code source} is exactly this library's pool, and may hand out a connection inside the
      * transaction of its schema setting, init SQL or test query. On PostgreSQL, {@link PoolSetUp} then commits that
