@@ -68,16 +68,18 @@ public final class KnownPools {
         }
     }
 
-    /** Returns the JDBC URL of an Agroal pool without connecting, or empty for any other data source. */
+    /** Returns the JDBC URL of an Agroal pool without connecting. A wrapper has none, because it may be a router. */
     public static Optional<String> url(DataSource source) {
-        return find(source).flatMap(found -> {
+        for (PoolKind kind : ALL) {
             try {
-                return found.kind().url(found.pool());
+                if (kind.poolType().isInstance(source)) {
+                    return kind.url(source);
+                }
             } catch (ReflectiveOperationException | ClassCastException | LinkageError otherVersion) {
-                URL.warnOnce(found.pool());
-                return Optional.empty();
+                URL.warnOnce(source);
             }
-        });
+        }
+        return Optional.empty();
     }
 
     /** Finds a supported pool, which is the data source itself or is wrapped by it. */
