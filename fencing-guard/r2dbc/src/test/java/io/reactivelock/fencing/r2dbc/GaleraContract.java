@@ -59,7 +59,7 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
     }
 
     @Test
-    void lockAndWriteCommitsItsAdvanceFirstAndWritesNoEnclosingFence() { // E2, E23
+    void lockAndWriteCommitsItsAdvanceFirstAndWritesNoEnclosingFence() { // E2
         try (GaleraCluster cluster = GaleraCluster.start()) {
             List<MySqlGuardDatabase> nodes = nodes(cluster);
             GuardSubject one = opened(nodes.get(0).prepared(), Map.of());
