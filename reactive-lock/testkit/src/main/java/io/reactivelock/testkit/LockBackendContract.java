@@ -366,8 +366,9 @@ public interface LockBackendContract {
     default void answersWhoseLeaseEndedUnnoticed() {
         String name = newName();
         Holder expired = newHolder();
-        long token = grantedShortly(name, expired);
-        time().await(Mono.delay(leaseTime().multipliedBy(2), time().scheduler()));
+        Granted grant = granted(name, expired, leaseTime()); // a slow server is asked for a longer lease
+        long token = grant.token();
+        time().await(Mono.delay(grant.leaseTime().plus(leaseTime()), time().scheduler()));
         // a server may remove a lease when it expires, or only at the next attempt to acquire the lock
         if (renewed(name, expired, longLeaseTime())) {
             assertThat(granted(name, expired)).isEqualTo(token);

@@ -13,6 +13,9 @@ import reactor.core.publisher.Mono;
 /**
  * Deletes this client's entries when their lease time ends. An entry's etcd lease counts in whole seconds and expires
  * up to three seconds late, so it is only the fallback for a dead client.
+ *
+ * <p>A renewal that overlaps the deletion can still report success. The lock client ignores that reply, because the
+ * lease's validity has already ended. (B1, B2)
  */
 final class EntryEnds {
     private final LockEntries entries;
