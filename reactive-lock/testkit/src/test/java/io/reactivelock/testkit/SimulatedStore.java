@@ -1,6 +1,7 @@
 package io.reactivelock.testkit;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -120,7 +121,7 @@ final class SimulatedStore {
                     end();
                     refuse.accept(new Stale(token.value(), fence.value()));
                 } else {
-                    raised = token;
+                    raised = copy(token);
                     passed.run();
                 }
             };
@@ -149,7 +150,7 @@ final class SimulatedStore {
         void write(
                 long previous, FencingToken token, long operation, Runnable done, Consumer<RuntimeException> refuse) {
             if (!isEnded(refuse)) {
-                write = new Commit(0, previous, token, operation);
+                write = new Commit(0, previous, copy(token), operation);
                 done.run();
             }
         }
@@ -206,6 +207,12 @@ final class SimulatedStore {
 
     private Row row(String resource) {
         return rows.computeIfAbsent(resource, unseen -> new Row());
+    }
+
+    /** Stores only the value, as a database does. A nested call's own token object would keep its client reachable. */
+    private static FencingToken copy(FencingToken token) {
+        Holder holder = new Holder(token.holder().high(), token.holder().low());
+        return new FencingToken(token.value(), holder, token.lock());
     }
 
     private boolean isRefused(FencingToken token, FencingToken fence) {

@@ -427,6 +427,7 @@ final class Simulation {
         expectNothingLeft("C4");
         services.forEach(service -> service.client.client().close().subscribe());
         trueTime.advanceTimeBy(Duration.ofSeconds(6));
+        services.forEach(service -> service.running.clear()); // they refer to the tokens of nested calls
         if (server.listeners() > 0) {
             violations.add("G7: " + server.listeners() + " still listen");
         }

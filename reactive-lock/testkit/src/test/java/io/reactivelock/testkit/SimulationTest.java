@@ -1,8 +1,10 @@
 package io.reactivelock.testkit;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.testkit.Simulation.FaultMix;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -98,6 +100,20 @@ class SimulationTest {
                                 run(seed, Guarding.FENCED, true).timeline.lines())
                         .isEqualTo(run(seed, Guarding.FENCED, true).timeline.lines())
                         .hasSizeGreaterThan(10));
+    }
+
+    @Test
+    @DisplayName("a finished history is garbage collected, so that a long run fits into the heap")
+    void aFinishedHistoryIsGarbageCollected() {
+        List<WeakReference<Simulation>> histories = LongStream.range(0, 50)
+                .mapToObj(seed -> new WeakReference<>(run(seed, Guarding.FENCED, false)))
+                .toList();
+
+        waitUntil("all histories are collected", () -> {
+            System.gc();
+            run(0, Guarding.FENCED, false); // a nested call removes the collected tokens from their weak table
+            return histories.stream().allMatch(history -> history.refersTo(null));
+        });
     }
 
     @ParameterizedTest
