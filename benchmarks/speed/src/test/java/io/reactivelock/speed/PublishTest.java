@@ -98,9 +98,9 @@ class PublishTest {
                         + " 300 | 300 | 300 |");
         assertThat(front)
                 .content(StandardCharsets.UTF_8)
-                .contains("| JDBC starter, MariaDB | Spring Integration | 0.90 | 0.85 |\n")
-                .isEqualTo(
-                        Files.readString(FRONT_PAGE).replaceAll("(\\| Spring Integration \\|).*", "$1 0.90 | 0.85 |"));
+                .contains("| JDBC starter, MariaDB | Spring Integration | 0.90 | 0.85 | 0.90 |\n")
+                .isEqualTo(Files.readString(FRONT_PAGE)
+                        .replaceAll("(\\| Spring Integration \\|).*", "$1 0.90 | 0.85 | 0.90 |"));
         assertThat(published.toFile().list())
                 .containsExactlyInAnyOrder(
                         "ratios.json",

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class FiguresTest {
     private static final String NOT_MEASURED = "not measured";
     private static final Pattern QUOTED =
-            Pattern.compile("\\d+[.,]\\d+|\\d+(?= stale)|(?<=\\| )\\d+(?= \\|)|" + NOT_MEASURED);
+            Pattern.compile("\\d+[.,]\\d+|\\d+(?= stale| updates)|(?<=\\| )\\d+(?= \\|)|" + NOT_MEASURED);
 
     @Test
     void quotesThePublishedFigures() {
@@ -25,18 +25,22 @@ class FiguresTest {
                         ratios("sale", "Reactor, Redisson's fenced lock and an upsert"),
                         ratios("sale", "Reactor on R2DBC, `lockAndWrite`"),
                         ratios("sale", "`@Locked @Transactional` on R2DBC"),
+                        ratios("sale-delayed", "Reactor on R2DBC, `lockAndWrite`"),
+                        ratios("sale-delayed", "`@Locked @Transactional` on R2DBC"),
                         ratios("sale-mysql", "Reactor on R2DBC, `lockAndWrite`"),
                         ratios("sale-mysql", "`@Locked @Transactional` on R2DBC"),
                         ratios("rivals", "PostgreSQL, the starter's default"),
                         ratios("rivals", "MariaDB, the starter's default"),
-                        List.of(find("docs/reliability.md", "stale writes accepted \\| \\*\\*0\\*\\* of ([\\d,]+)")))
+                        List.of(
+                                find("docs/reliability.md", "stale writes accepted \\| \\*\\*0\\*\\* of ([\\d,]+)"),
+                                find("docs/reliability.md", "([\\d,]+) with a lock alone")))
                 .flatMap(List::stream);
 
         assertThat(QUOTED.matcher(section).results().map(MatchResult::group))
                 .containsExactlyElementsOf(published.toList());
     }
 
-    /** Returns a row's medians for reused and for new lock names, without the spread that follows them. */
+    /** Returns a row's medians for reused, new and contended locks, without the spread that follows them. */
     private static List<String> ratios(String table, String label) {
         // Only the first table after the marker has rates. The CPU times below it have the same labels.
         List<List<String>> rows = find("benchmarks/speed/README.md", "<!-- published: " + table + " -->.*?(\\|.*?)\n\n")
@@ -47,7 +51,7 @@ class FiguresTest {
                 .filter(cells -> cells.contains(label))
                 .findFirst()
                 .orElseThrow(() -> new AssertionError("The table " + table + " has no row " + label));
-        return Stream.of("16 items", "new names")
+        return Stream.of("16 items", "new names", "16 on one item")
                 .map(rows.get(0)::indexOf)
                 .map(column -> column < 0 ? NOT_MEASURED : row.get(column).replaceFirst(" \\(.*", ""))
                 .toList();
