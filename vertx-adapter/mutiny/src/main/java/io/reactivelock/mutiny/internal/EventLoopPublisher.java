@@ -41,6 +41,9 @@ final class EventLoopPublisher<T> extends Flux<T> {
         private final AtomicInteger queuedSignals = new AtomicInteger();
         private volatile boolean isCancelled;
 
+        /** Stops a synchronous source, during whose emissions neither a queued nor a deferred cancel can run. */
+        private volatile Subscription direct = Operators.emptySubscription();
+
         Relay(CoreSubscriber<? super T> downstream) {
             this.downstream = downstream;
         }
@@ -52,6 +55,7 @@ final class EventLoopPublisher<T> extends Flux<T> {
 
         @Override
         public void onSubscribe(Subscription subscription) {
+            direct = subscription;
             onLoop(() -> upstream.set(subscription));
         }
 
@@ -72,6 +76,7 @@ final class EventLoopPublisher<T> extends Flux<T> {
             inOrder(() -> {
                 if (isCancelled) {
                     onDropped.accept(item);
+                    direct.cancel();
                 } else {
                     downstream.onNext(item);
                 }
