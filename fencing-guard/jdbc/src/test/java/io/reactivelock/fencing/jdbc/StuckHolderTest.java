@@ -36,6 +36,7 @@ import reactor.util.retry.Retry;
 class StuckHolderTest {
     private final Database database = Database.create(PostgresServer.shared());
     private Connection earlier;
+    private int session;
     private CopyIn copy;
 
     @BeforeEach
@@ -48,10 +49,11 @@ class StuckHolderTest {
             statement.execute("SELECT fencing_guard_try_enter_2('new', 1, repeat('1', 32), 120000, 120000)");
         }
         PGConnection driver = earlier.unwrap(PGConnection.class);
+        session = driver.getBackendPID();
         copy = driver.getCopyAPI().copyIn("COPY log (resource) FROM STDIN");
         database.await(
                 "SELECT count(*) FROM pg_stat_activity WHERE state_change < now() - interval '1 s' AND pid = "
-                        + driver.getBackendPID(),
+                        + session,
                 1);
     }
 
@@ -67,20 +69,21 @@ class StuckHolderTest {
 
         database.execute("SELECT fencing_guard_end_stuck_2('a', 2), fencing_guard_end_stuck_2('new', 2)");
 
-        assertThat(copy.endCopy()).isZero();
+        assertIsSpared();
     }
 
     @Test
     void aSearchForAnotherNewNameSparesIt() throws SQLException { // E13
         database.execute("SELECT fencing_guard_end_stuck_2('other', 2), fencing_guard_end_stuck('other', 2)");
 
-        assertThat(copy.endCopy()).isZero();
+        assertIsSpared();
     }
 
     @Test
     void aSearchForTheFenceThatItHasCreatedTerminatesIt() { // E13
         database.execute("SELECT fencing_guard_end_stuck_2('new', 2)");
 
+        database.awaitEnded(session);
         assertThatThrownBy(copy::endCopy).isInstanceOf(SQLException.class);
     }
 
@@ -102,6 +105,13 @@ class StuckHolderTest {
 
         assertThat(database.highest("a")).isEqualTo(lease.token().value());
         locks.close().block(PATIENCE);
+    }
+
+    /** A terminated session can still finish its COPY before it handles the signal, but it cannot commit. */
+    private void assertIsSpared() throws SQLException {
+        copy.endCopy();
+        earlier.commit();
+        assertThat(database.highest("new")).isEqualTo(1);
     }
 
     private DataSource connections(Map<String, String> settings) {
