@@ -43,14 +43,19 @@ public record JobMethod(String name, Logger log, ScheduledJob schedule, RunningC
 
     /** Runs a reactive method if it can claim the period under the subscriber's lease. */
     public <T> Flux<T> ifClaimed(JobTrigger call, Supplier<? extends Publisher<T>> work) {
+        return Mono.deferContextual(context -> call.claim(Lease.current(context).orElseThrow()))
+                .filter(isClaimed -> isClaimed)
+                .flatMapMany(claimed -> warnIfUnfinished(work));
+    }
+
+    /** With an asynchronous resource, {@code usingWhen} would hold back a cancellation while the work emits. (B7) */
+    private <T> Flux<T> warnIfUnfinished(Supplier<? extends Publisher<T>> work) {
         return Flux.usingWhen(
-                Mono.deferContextual(
-                                context -> call.claim(Lease.current(context).orElseThrow()))
-                        .filter(isClaimed -> isClaimed),
-                claimed -> work.get(),
-                claimed -> Mono.empty(),
-                (claimed, error) -> Mono.fromRunnable(() -> warnOfUnfinishedRun(error)),
-                claimed -> Mono.fromRunnable(() -> warnOfUnfinishedRun(null)));
+                Mono.just(true),
+                run -> work.get(),
+                run -> Mono.empty(),
+                (run, error) -> Mono.fromRunnable(() -> warnOfUnfinishedRun(error)),
+                run -> Mono.fromRunnable(() -> warnOfUnfinishedRun(null)));
     }
 
     /**
