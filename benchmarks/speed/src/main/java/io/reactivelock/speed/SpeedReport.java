@@ -36,7 +36,8 @@ record SpeedReport(
     private static final String COMMIT = "reactivelock.benchmarks.commit";
 
     /** The file that the scripts {@code publish} and {@code costs} read. */
-    private record Summary(String plan, String commit, String machine, String server, List<Section> benchmarks) {}
+    private record Summary(
+            String plan, String options, String commit, String machine, String server, List<Section> benchmarks) {}
 
     private record Section(String name, Map<String, Value> values, List<Figure> figures, List<String> notes) {}
 
@@ -65,7 +66,13 @@ record SpeedReport(
 
     private Summary summary() {
         List<Section> sections = results.stream().map(SpeedReport::summary).toList();
-        return new Summary(plan.title(), System.getProperty(COMMIT, "unknown"), machine.toString(), server, sections);
+        return new Summary(
+                plan.title(),
+                plan.sale().options(),
+                System.getProperty(COMMIT, "unknown"),
+                machine.toString(),
+                server,
+                sections);
     }
 
     private static Section summary(ScenarioResult result) {

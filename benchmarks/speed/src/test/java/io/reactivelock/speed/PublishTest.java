@@ -69,6 +69,8 @@ class PublishTest {
                         "| 300 / 300 | 4 / 4 |",
                         "reached its limit")
                 .endsWith(before.substring(before.indexOf("<!-- published: sale-delayed -->")));
+        assertThat(Files.readString(readme))
+                .containsIgnoringWhitespaces("`benchmarks/speed/run --starts 3 --warm-up 180 --turns 8` on commit");
         assertThat(published.resolve("sale.svg")).content().contains("JPA, Redisson", "2,000");
         assertThat(published.resolve("redis.svg")).hasContent("earlier chart");
         assertThat(published.resolve("ratios.json")).content().contains("free1_vs_bare", "sale_jpa_hot");

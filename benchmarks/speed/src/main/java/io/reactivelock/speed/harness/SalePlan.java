@@ -20,4 +20,9 @@ public record SalePlan(int starts, Duration warmUpLimit, int turns) {
             throw new BenchmarkException("--warm-up must not be negative, but was " + warmUpLimit.toSeconds() + ".");
         }
     }
+
+    /** Returns the command-line options that repeat this plan. */
+    public String options() {
+        return "--starts " + starts + " --warm-up " + warmUpLimit.toSeconds() + " --turns " + turns;
+    }
 }
