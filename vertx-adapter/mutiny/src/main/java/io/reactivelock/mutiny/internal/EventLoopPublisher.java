@@ -5,6 +5,8 @@ import java.util.function.Consumer;
 import org.reactivestreams.Publisher;
 import org.reactivestreams.Subscription;
 import reactor.core.CoreSubscriber;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Operators;
 import reactor.util.context.Context;
@@ -37,12 +39,12 @@ final class EventLoopPublisher<T> extends Flux<T> {
 
     private final class Relay implements CoreSubscriber<T>, Subscription {
         private final CoreSubscriber<? super T> downstream;
-        private final Operators.DeferredSubscription upstream = new Operators.DeferredSubscription();
+        private final Operators.DeferredSubscription demand = new Operators.DeferredSubscription();
         private final AtomicInteger queuedSignals = new AtomicInteger();
         private volatile boolean isCancelled;
 
-        /** Stops a synchronous source, during whose emissions neither a queued nor a deferred cancel can run. */
-        private volatile Subscription direct = Operators.emptySubscription();
+        /** Bypasses {@link #demand}, which would hold back a cancel until its first request has returned. */
+        private final Disposable.Swap cancellation = Disposables.swap();
 
         Relay(CoreSubscriber<? super T> downstream) {
             this.downstream = downstream;
@@ -55,20 +57,23 @@ final class EventLoopPublisher<T> extends Flux<T> {
 
         @Override
         public void onSubscribe(Subscription subscription) {
-            direct = subscription;
-            onLoop(() -> upstream.set(subscription));
+            onLoop(() -> {
+                if (cancellation.replace(subscription::cancel)) {
+                    demand.set(subscription);
+                }
+            });
         }
 
         @Override
         public void request(long count) {
-            onLoop(() -> upstream.request(count));
+            onLoop(() -> demand.request(count));
         }
 
         /** A call's cancel reaches its work without a second hop, so the work ends before the lock is released. */
         @Override
         public void cancel() {
             isCancelled = true;
-            onLoop(upstream::cancel);
+            onLoop(cancellation::dispose);
         }
 
         @Override
@@ -76,7 +81,7 @@ final class EventLoopPublisher<T> extends Flux<T> {
             inOrder(() -> {
                 if (isCancelled) {
                     onDropped.accept(item);
-                    direct.cancel();
+                    cancellation.dispose(); // a synchronous source keeps the queued cancel from running
                 } else {
                     downstream.onNext(item);
                 }

@@ -1,43 +1,74 @@
 package io.reactivelock.mutiny.internal;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LockRequest;
+import io.reactivelock.mutiny.MutinyLockClient;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import io.smallrye.mutiny.Multi;
+import io.smallrye.mutiny.helpers.test.AssertSubscriber;
 import io.vertx.core.Vertx;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import reactor.core.publisher.BaseSubscriber;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
+/** The work emits synchronously, so a task that waits for the event loop cannot stop it. */
 class EventLoopPublisherTest {
+    private static final LockRequest REQUEST = LockRequest.of("export").leaseTime(PATIENCE);
+
     private final Vertx vertx = Vertx.vertx();
+    private final InMemoryLockBackend server = InMemoryLockBackend.create();
+    private final MutinyLockClient locks = MutinyLockClient.create(server);
+    private final AssertSubscriber<Integer> subscriber = AssertSubscriber.create(Long.MAX_VALUE);
+    private final List<Integer> produced = new CopyOnWriteArrayList<>();
 
     @AfterEach
     void close() {
+        locks.close().await().atMost(PATIENCE);
         get(Mono.fromCompletionStage(vertx.close().toCompletionStage()).thenReturn(true));
     }
 
     @Test
-    void aCancelFromAnotherThreadStopsASynchronousSource() {
-        AtomicBoolean hasEnded = new AtomicBoolean();
-        List<Integer> dropped = new CopyOnWriteArrayList<>();
-        Flux<Integer> source = Flux.range(0, 100).doFinally(signal -> hasEnded.set(true));
+    void aCancelOnTheEventLoopStopsTheWorkBeforeTheRelease() {
+        runAndCancelAtTheThirdItem(subscriber::cancel);
 
-        new EventLoopPublisher<>(source, new EventLoop(vertx.getOrCreateContext()), dropped::add)
-                .subscribe(new BaseSubscriber<Integer>() {
-                    @Override
-                    protected void hookOnNext(Integer item) {
-                        CompletableFuture.runAsync(this::cancel).join();
+        assertThat(produced).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void aCancelFromAnotherThreadStopsTheWorkAtItsNextItem() {
+        runAndCancelAtTheThirdItem(
+                () -> CompletableFuture.runAsync(subscriber::cancel).join());
+
+        assertThat(produced).containsExactly(1, 2, 3);
+    }
+
+    private void runAndCancelAtTheThirdItem(Runnable cancel) {
+        CompletableFuture<Boolean> hasStopped = new CompletableFuture<>();
+        Multi<Integer> work = Multi.createFrom()
+                .range(1, 100)
+                .invoke(item -> {
+                    produced.add(item);
+                    if (item == 3) {
+                        cancel.run();
                     }
-                });
+                })
+                .onTermination()
+                .invoke(() -> hasStopped.complete(server.heldBy(REQUEST.name()).isPresent()));
 
-        waitUntil(hasEnded::get);
-        assertThat(dropped).hasSizeLessThanOrEqualTo(1);
+        vertx.runOnContext(
+                nothing -> locks.<Integer>withLockMany(REQUEST, lease -> work).subscribe(subscriber));
+
+        assertThat(hasStopped)
+                .as("the work stops under the lock")
+                .succeedsWithin(PATIENCE)
+                .isEqualTo(true);
+        waitUntil(() -> server.heldBy(REQUEST.name()).isEmpty());
     }
 }
