@@ -50,7 +50,6 @@ class SynchronousWorkTest {
         assertStops(LockedJob.create(locks, REQUEST, "pod").skipIfHeld(lease -> work.then()));
     }
 
-    /** Spring and Quarkus both run their reactive jobs in this way. */
     @Test
     void inAnAnnotatedJob() {
         ScheduledJob.Host host = new ScheduledJob.Host("pod", () -> false, e -> false);
