@@ -5,6 +5,8 @@ import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -17,16 +19,20 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** The work emits synchronously, so a task that waits for the event loop cannot stop it. */
 class EventLoopPublisherTest {
-    private static final LockRequest REQUEST = LockRequest.of("export").leaseTime(PATIENCE);
+    private static final LockRequest REQUEST = LockRequest.of("export");
 
     private final Vertx vertx = Vertx.vertx();
-    private final InMemoryLockBackend server = InMemoryLockBackend.create();
-    private final MutinyLockClient locks = MutinyLockClient.create(server);
+    private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
+    private final InMemoryLockBackend server = InMemoryLockBackend.create(time);
+    private final MutinyLockClient locks =
+            MutinyLockClient.create(server, LockClientOptions.defaults().scheduler(time));
     private final AssertSubscriber<Integer> subscriber = AssertSubscriber.create(Long.MAX_VALUE);
     private final List<Integer> produced = new CopyOnWriteArrayList<>();
+    private final CompletableFuture<Boolean> wasHeldAtTheEnd = new CompletableFuture<>();
 
     @AfterEach
     void close() {
@@ -49,26 +55,43 @@ class EventLoopPublisherTest {
         assertThat(produced).containsExactly(1, 2, 3);
     }
 
+    @Test
+    void aLossStopsTheWorkAtItsNextItem() { // B7
+        Runnable loseLease = () -> {
+            server.steal(REQUEST.name());
+            time.advanceTimeBy(REQUEST.leaseTime());
+        };
+
+        runAndActAtTheThirdItem(() -> CompletableFuture.runAsync(loseLease).join());
+
+        subscriber.awaitFailure(PATIENCE).assertFailedWith(LeaseLostException.class);
+        assertThat(produced).containsExactly(1, 2, 3);
+    }
+
     private void runAndCancelAtTheThirdItem(Runnable cancel) {
-        CompletableFuture<Boolean> hasStopped = new CompletableFuture<>();
+        runAndActAtTheThirdItem(cancel);
+
+        assertThat(wasHeldAtTheEnd)
+                .as("the work stops under the lock")
+                .succeedsWithin(PATIENCE)
+                .isEqualTo(true);
+        waitUntil(() -> server.heldBy(REQUEST.name()).isEmpty());
+    }
+
+    private void runAndActAtTheThirdItem(Runnable action) {
         Multi<Integer> work = Multi.createFrom()
                 .range(1, 100)
                 .invoke(item -> {
                     produced.add(item);
                     if (item == 3) {
-                        cancel.run();
+                        action.run();
                     }
                 })
                 .onTermination()
-                .invoke(() -> hasStopped.complete(server.heldBy(REQUEST.name()).isPresent()));
+                .invoke(() ->
+                        wasHeldAtTheEnd.complete(server.heldBy(REQUEST.name()).isPresent()));
 
         vertx.runOnContext(
                 nothing -> locks.<Integer>withLockMany(REQUEST, lease -> work).subscribe(subscriber));
-
-        assertThat(hasStopped)
-                .as("the work stops under the lock")
-                .succeedsWithin(PATIENCE)
-                .isEqualTo(true);
-        waitUntil(() -> server.heldBy(REQUEST.name()).isEmpty());
     }
 }
