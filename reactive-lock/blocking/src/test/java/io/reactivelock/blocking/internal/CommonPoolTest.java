@@ -1,5 +1,6 @@
 package io.reactivelock.blocking.internal;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.MINUTES;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -11,8 +12,6 @@ import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.locks.LockSupport;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -46,7 +45,7 @@ class CommonPoolTest {
         public static void main(String[] args) throws Exception {
             Semaphore never = new Semaphore(0);
             ForkJoinPool.commonPool().execute(never::acquireUninterruptibly); // leaves one thread, so no task is stolen
-            pollUntil(never::hasQueuedThreads);
+            waitUntil(never::hasQueuedThreads);
             report("await", reply -> () -> BlockingCalls.await(Mono.fromFuture(reply)));
             report("awaitUninterruptibly", reply -> () -> BlockingCalls.awaitUninterruptibly(Mono.fromFuture(reply)));
             report("future", reply -> reply::join);
@@ -68,19 +67,13 @@ class CommonPoolTest {
                 return waiting.getAndSet(false);
             });
             // While one thread is blocked, Java 17's pool misses a task that arrives as the other becomes idle.
-            pollUntil(() -> ForkJoinPool.commonPool().getActiveThreadCount() == 1);
+            waitUntil(() -> ForkJoinPool.commonPool().getActiveThreadCount() == 1);
             ForkJoinPool.commonPool().execute(call);
             Thread thread = waiter.get();
-            pollUntil(() -> thread.getState() == Thread.State.WAITING);
+            waitUntil(() -> thread.getState() == Thread.State.WAITING);
             reply.complete("granted");
             call.get();
             System.out.println(name + ": " + ranInside.get());
-        }
-
-        private static void pollUntil(BooleanSupplier condition) {
-            while (!condition.getAsBoolean()) {
-                LockSupport.parkNanos(1_000_000);
-            }
         }
     }
 }
