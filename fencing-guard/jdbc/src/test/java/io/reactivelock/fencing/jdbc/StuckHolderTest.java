@@ -109,7 +109,7 @@ class StuckHolderTest {
 
     /** A terminated session can still finish its COPY before it handles the signal, but it cannot commit. */
     private void assertIsSpared() throws SQLException {
-        copy.endCopy();
+        assertThat(copy.endCopy()).isZero();
         earlier.commit();
         assertThat(database.highest("new")).isEqualTo(1);
     }
