@@ -11,7 +11,6 @@ import io.reactivelock.blocking.internal.Callers;
 import io.reactivelock.blocking.internal.PoolKeys;
 import io.reactivelock.blocking.internal.Wait;
 import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.shared.internal.KnownTokens;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
@@ -220,7 +219,8 @@ public final class BlockingLockClient {
 
     /**
      * Runs the work like {@link #withLock}, under a lease that other code has acquired and will release, such as a
-     * leader's. The {@link #guard} is not called. Use {@link #unfenced()} for a lease of permits.
+     * leader's. The {@link #guard} is not called. A permit or a read lock is not fenced, but its reads go to the
+     * primary unless this client is {@link #unfenced()}.
      *
      * @param lease the lease
      * @param work the work to run while the lease is valid
@@ -232,9 +232,7 @@ public final class BlockingLockClient {
     public <T extends @Nullable Object, E extends Throwable> T withLease(Lease lease, Work<T, E> work) throws E {
         Objects.requireNonNull(work, "work");
         BlockingCalls.requireBlockingThread("BlockingLockClient");
-        boolean isShared =
-                KnownTokens.isShared(Objects.requireNonNull(lease, "lease").token());
-        return bind(lease, isShared ? any -> false : isFencedBy, true).run(work, false);
+        return bind(Objects.requireNonNull(lease, "lease"), isFencedBy, true).run(work, false);
     }
 
     /**

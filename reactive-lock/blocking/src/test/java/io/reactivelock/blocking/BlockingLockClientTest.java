@@ -221,6 +221,22 @@ class BlockingLockClientTest {
     }
 
     @Test
+    void aForeignPermitIsNotFencedButNeedsThePrimary() { // E24
+        Object fence = new Object();
+        Lease permit =
+                locks.acquire(ORDER.permits(1, 2)).blockOptional(PATIENCE).orElseThrow();
+        BlockingLockClient.Work<Boolean, RuntimeException> needsPrimary = lease -> ThreadLeases.needsPrimary(fence);
+
+        int fenced =
+                blocking.withLease(permit, lease -> ThreadLeases.fencedBy(fence).size());
+
+        assertThat(fenced).isZero();
+        assertThat(blocking.withLease(permit, needsPrimary)).isTrue();
+        assertThat(blocking.unfenced().withLease(permit, needsPrimary)).isFalse();
+        assertThat(permit.release().block(PATIENCE)).isTrue();
+    }
+
+    @Test
     void aPropagatedTaskHasTheLeaseOnlyWhileItRuns() throws Exception { // W3
         ExecutorService thread = Executors.newSingleThreadExecutor();
         try (HeldLock held = blocking.acquire(ORDER)) {

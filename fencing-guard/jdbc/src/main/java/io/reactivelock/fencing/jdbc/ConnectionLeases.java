@@ -96,6 +96,11 @@ final class ConnectionLeases {
         return isActive(current());
     }
 
+    /** Returns whether a call must not move to a replica. That also applies to a shared lease, which is not fenced. */
+    boolean needsPrimary() {
+        return isActive() || (!isSuspended && !isDisabled && ThreadLeases.needsPrimary(fence));
+    }
+
     /** Throws a permanent error if a lease was lost or released, and records on it that its work was affected. */
     static void requireHeld(List<BoundLease> leases) {
         for (BoundLease lease : leases) {

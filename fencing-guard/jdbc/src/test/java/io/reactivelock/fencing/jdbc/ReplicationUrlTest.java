@@ -4,6 +4,7 @@ import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
@@ -80,6 +81,24 @@ class ReplicationUrlTest {
                     lease -> assertThat(session(connection))
                             .as("after a change before the lock")
                             .isEqualTo(primary));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mariadb:replication", "mysql:replication"})
+    @DisplayName("E24: a shared lease that is bound to the thread reads on the primary")
+    void keepsASharedLeaseOnThePrimary(String scheme) throws SQLException {
+        Lease permit =
+                locks.acquire(request.permits(1, 2)).blockOptional(PATIENCE).orElseThrow();
+        try (Connection connection = fenced(scheme).getConnection()) {
+            long primary = session(connection);
+
+            long reader = blocking.withLease(permit, lease -> {
+                connection.setReadOnly(true);
+                return session(connection);
+            });
+
+            assertThat(reader).isEqualTo(primary);
         }
     }
 

@@ -4,6 +4,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TokenFloors;
 import io.reactivelock.shared.internal.TurnState;
@@ -27,8 +28,11 @@ public final class BoundLease {
     /** The holder's thread, and those that run its propagated tasks. */
     final Set<ThreadLeases> threads = ConcurrentHashMap.newKeySet();
 
+    /** Whether others can hold the lock at the same time, as with a permit or a read lock. */
+    final boolean isShared;
+
     private final Lease lease;
-    private final Predicate<Object> isFencedBy;
+    private final Predicate<Object> isGuardedBy;
     private final boolean interrupts;
     final ThreadLeases owner;
     private final Disposable.Swap watch = Disposables.swap();
@@ -40,10 +44,11 @@ public final class BoundLease {
     private volatile boolean wasDisturbed;
     private volatile @Nullable FencingGuardException unknown;
 
-    private BoundLease(Lease lease, Predicate<Object> isFencedBy, boolean interrupts, int depth) {
+    private BoundLease(Lease lease, Predicate<Object> isGuardedBy, boolean interrupts, int depth) {
         this.depth = depth;
         this.lease = lease;
-        this.isFencedBy = isFencedBy;
+        this.isShared = KnownTokens.isShared(lease.token());
+        this.isGuardedBy = isGuardedBy;
         this.interrupts = interrupts;
         this.owner = ThreadLeases.open();
     }
@@ -51,11 +56,11 @@ public final class BoundLease {
     /**
      * Binds a lease to the current thread.
      *
-     * @param isFencedBy tests whether the guard with a given {@code fence()} key must check this lease
+     * @param isGuardedBy tests whether the guard with a given {@code fence()} key is responsible for this lease
      * @param isScoped whether {@code HeldLock.run} follows immediately, which saves a stack walk on a fork-join worker
      */
-    public static BoundLease of(Lease lease, Predicate<Object> isFencedBy, boolean interrupts, boolean isScoped) {
-        BoundLease bound = new BoundLease(lease, isFencedBy, interrupts, isScoped ? SCOPED : Callers.depth());
+    public static BoundLease of(Lease lease, Predicate<Object> isGuardedBy, boolean interrupts, boolean isScoped) {
+        BoundLease bound = new BoundLease(lease, isGuardedBy, interrupts, isScoped ? SCOPED : Callers.depth());
         bound.owner.add(bound);
         // Weak, because the engine retains its subscribers, and an abandoned lease must stop renewing. (C9)
         WeakReference<BoundLease> weakly = new WeakReference<>(bound);
@@ -85,8 +90,13 @@ public final class BoundLease {
         return lease;
     }
 
+    /** A permit or a read lock is never fenced, because its holders would make each other stale. */
     boolean isFencedBy(Object fence) {
-        return isFencedBy.test(fence);
+        return !isShared && isGuardedBy(fence);
+    }
+
+    boolean isGuardedBy(Object fence) {
+        return isGuardedBy.test(fence);
     }
 
     boolean wantsInterrupt() {

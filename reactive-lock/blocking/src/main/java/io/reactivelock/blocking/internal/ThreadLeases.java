@@ -1,7 +1,6 @@
 package io.reactivelock.blocking.internal;
 
 import io.reactivelock.Lease;
-import io.reactivelock.shared.internal.KnownTokens;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -81,6 +80,16 @@ public final class ThreadLeases {
         return fenced;
     }
 
+    /**
+     * Returns whether the current thread must see the previous holder's writes in a guard's database, which a replica
+     * may lack. Unlike {@link #fencedBy}, this counts shared leases.
+     */
+    public static boolean needsPrimary(Object fence) {
+        ThreadLeases own = CURRENT.get();
+        return own != null
+                && own.list().stream().anyMatch(lease -> lease.isGuardedBy(fence) && !own.exempt.contains(lease));
+    }
+
     /** Returns the innermost lease of the current thread. */
     public static Optional<Lease> innermost() {
         ThreadLeases own = CURRENT.get();
@@ -96,9 +105,9 @@ public final class ThreadLeases {
     public static Optional<Lease> innermostExclusive() {
         List<BoundLease> leases = all();
         for (int i = leases.size() - 1; i >= 0; i--) {
-            Lease lease = leases.get(i).lease();
-            if (!KnownTokens.isShared(lease.token())) {
-                return Optional.of(lease);
+            BoundLease bound = leases.get(i);
+            if (!bound.isShared) {
+                return Optional.of(bound.lease());
             }
         }
         return Optional.empty();

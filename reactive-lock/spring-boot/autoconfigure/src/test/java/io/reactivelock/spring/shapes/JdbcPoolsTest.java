@@ -6,10 +6,15 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.recipes.ReadWriteLock;
 import io.reactivelock.spring.internal.pools.PoolState;
 import io.reactivelock.spring.shapes.JdbcShop.Router;
 import io.reactivelock.testservers.Ports;
@@ -237,6 +242,28 @@ class JdbcPoolsTest {
                 shop.close();
             }
         }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LAZY_PROXY", "ROUTER_BY_TRANSACTION"})
+    void aReadLeaseThatIsBoundToTheThreadReadsThePrimary(Reads reads) {
+        Site emptyReplica = Site.create().withGuard();
+        shop.start(source(reads, shop.pool(main), shop.pool(emptyReplica)));
+        shop.sales().locked(sku, shop.sale("plain", sku));
+        Supplier<Long> read = () -> shop.sales().reading(() -> {
+            return shop.sql().queryForObject("SELECT count(*) FROM plain WHERE sku = ?", Long.class, sku);
+        });
+        Lease reader = shop.context()
+                .getBean(LockClient.class)
+                .acquire(ReadWriteLock.of(LockRequest.of("prices:" + sku)).read())
+                .blockOptional(PATIENCE)
+                .orElseThrow();
+
+        Long seen = shop.context().getBean(BlockingLockClient.class).withLease(reader, lease -> read.get());
+
+        assertThat(seen).isOne();
+        assertThat(read.get()).as("a read without a lease").isZero();
+        assertThat(reader.release().block(PATIENCE)).isTrue();
     }
 
     private static DataSource source(Reads reads, DataSource primary, DataSource replica) {

@@ -65,7 +65,7 @@ final class JdbcRouterFence extends JdbcPoolFence {
         router.beforeCheckout(this);
         Connection connection;
         try (WrappedBorrow borrow = WrappedBorrow.begin(source)) {
-            connection = holdsLock ? borrowFromPrimary(credentials) : borrow(credentials);
+            connection = ThreadLeases.needsPrimary(source) ? borrowFromPrimary(credentials) : borrow(credentials);
             if (borrow.isHandled() || (isWrapper() && isLazyOrReused(connection))) {
                 markAsWrapper();
                 return connection;

@@ -204,7 +204,7 @@ final class SpringDataSources {
         protected DataSource obtainTargetDataSource() {
             DataSource primary = Objects.requireNonNull(lazy.getTargetDataSource());
             Object pool = primary instanceof InfrastructureProxy proxy ? proxy.getWrappedObject() : primary;
-            return ThreadLeases.fencedBy(pool).isEmpty() ? super.obtainTargetDataSource() : primary;
+            return ThreadLeases.needsPrimary(pool) ? primary : super.obtainTargetDataSource();
         }
     }
 }
