@@ -1,2 +1,0 @@
-// include README.md:45
-// prints Sold: 1

@@ -1,2 +1,0 @@
-// include docs/vertx.md:44
-// prints Sold: 1

@@ -1,2 +1,0 @@
-// include README.md:41
-// prints Sold: 1

@@ -1,2 +1,0 @@
-// include docs/vertx.md:30
-// prints Sold: 1

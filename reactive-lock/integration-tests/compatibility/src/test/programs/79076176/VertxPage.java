@@ -1,2 +1,0 @@
-// include docs/vertx.md:29
-// prints Sold: 1

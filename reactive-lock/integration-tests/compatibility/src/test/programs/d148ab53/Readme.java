@@ -1,2 +1,0 @@
-// include README.md:7
-// prints Sold: 1

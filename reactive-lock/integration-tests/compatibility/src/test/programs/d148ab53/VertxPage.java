@@ -1,2 +1,0 @@
-// include docs/vertx.md:37
-// prints Sold: 1

@@ -1,2 +1,0 @@
-// include docs/vertx.md:31
-// prints Sold: 1

@@ -1,2 +1,0 @@
-// include docs/vertx.md:27
-// prints Sold: 1
