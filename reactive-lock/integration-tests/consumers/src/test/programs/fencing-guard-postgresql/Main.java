@@ -1,5 +1,5 @@
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.internal.PostgresFence;
 
 class Main {
     public static void main(String[] arguments) throws Exception {

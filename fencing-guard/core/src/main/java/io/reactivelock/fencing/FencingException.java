@@ -1,6 +1,7 @@
 package io.reactivelock.fencing;
 
 import io.reactivelock.LeaseLostException;
+import io.reactivelock.fencing.internal.turns.ObservedException;
 import io.reactivelock.shared.internal.FailureReason;
 import java.util.Collections;
 import java.util.IdentityHashMap;
@@ -12,10 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The base class of a guard's errors. Errors of the user's own work and SQL pass through unchanged. The subclasses
  * differ in how the caller should react.
  */
-public abstract class FencingException extends RuntimeException {
+public abstract class FencingException extends ObservedException {
     private static final long serialVersionUID = 1L;
-
-    private transient boolean told;
 
     FencingException(String message, @Nullable Throwable cause) {
         super(message, cause);
@@ -42,12 +41,5 @@ public abstract class FencingException extends RuntimeException {
             }
         }
         return false;
-    }
-
-    /** Returns true on the first call only, so that an observer sees each exception once. */
-    final synchronized boolean isNew() {
-        boolean first = !told;
-        told = true;
-        return first;
     }
 }

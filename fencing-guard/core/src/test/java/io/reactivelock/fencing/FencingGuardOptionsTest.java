@@ -3,6 +3,7 @@ package io.reactivelock.fencing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
+import io.reactivelock.fencing.internal.turns.GuardObservation;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 

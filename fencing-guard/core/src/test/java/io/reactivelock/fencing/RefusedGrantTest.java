@@ -8,6 +8,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.internal.turns.GrantRetry;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -4,7 +4,7 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
-import io.reactivelock.fencing.postgresql.FenceErrors;
+import io.reactivelock.fencing.postgresql.internal.FenceErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.ProductNames;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;

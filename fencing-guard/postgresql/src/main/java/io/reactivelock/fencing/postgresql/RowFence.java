@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.postgresql;
 
-import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.postgresql.internal.FenceArguments;
 import java.util.Objects;
 
 /**
@@ -45,16 +45,5 @@ public record RowFence(String table, String column, String prefix) {
      */
     public static RowFence of(String table, String column, String prefix) {
         return new RowFence(table, column, prefix);
-    }
-
-    /** Returns the lock name of a key, and rejects a token of another lock. */
-    String resource(String key, FencingToken token) {
-        String resource = prefix + Objects.requireNonNull(key, "key");
-        FenceArguments.require(resource, token);
-        return resource;
-    }
-
-    String quotedColumn() {
-        return '"' + column.replace("\"", "\"\"") + '"';
     }
 }

@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.session.Reply;
-import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;

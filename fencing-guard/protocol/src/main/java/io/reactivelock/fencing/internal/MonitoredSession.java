@@ -4,7 +4,7 @@ import io.reactivelock.fencing.internal.session.PendingCalls;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;
-import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import io.reactivelock.sql.internal.Borrowed;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.reactivelock.sql.internal.ReplyTimeouts;

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.internal.session.SqlSession;
-import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
 import java.util.Collections;
 import java.util.Set;

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal;
 
-import io.reactivelock.fencing.postgresql.OperationLimits;
+import io.reactivelock.fencing.postgresql.internal.OperationLimits;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;

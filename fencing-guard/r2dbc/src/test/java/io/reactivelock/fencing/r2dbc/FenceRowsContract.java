@@ -11,7 +11,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.internal.PostgresFence;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;

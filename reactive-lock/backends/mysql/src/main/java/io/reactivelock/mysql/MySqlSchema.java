@@ -3,6 +3,7 @@ package io.reactivelock.mysql;
 import static io.reactivelock.sql.internal.BackendCall.NO_LOCK;
 
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.shared.internal.Resources;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.SqlValues;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
@@ -76,7 +77,7 @@ final class MySqlSchema {
 
     /** Removes the comments, in which a driver could take a quote or a question mark for SQL. */
     private static Stream<Definition> definitions(String script) {
-        String text = SqlValues.script(MySqlSchema.class.getResourceAsStream(script), script)
+        String text = Resources.text(MySqlSchema.class.getResourceAsStream(script), script)
                 .replaceAll("(--|#) .*", "");
         return CREATE.matcher(text).results().map(found -> new Definition(found.group(1), found.group()));
     }

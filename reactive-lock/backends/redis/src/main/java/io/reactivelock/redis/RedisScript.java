@@ -1,7 +1,5 @@
 package io.reactivelock.redis;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.codec.Base16;
@@ -11,9 +9,7 @@ import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.lettuce.core.protocol.ProtocolKeyword;
 import io.lettuce.core.protocol.RedisCommand;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import io.reactivelock.shared.internal.Resources;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -50,14 +46,7 @@ final class RedisScript {
     }
 
     private static String read(String resource) {
-        try (InputStream in = RedisScript.class.getResourceAsStream(resource)) {
-            if (in == null) {
-                throw new IllegalStateException("script " + resource + " is not on the class path");
-            }
-            return new String(in.readAllBytes(), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
+        return Resources.text(RedisScript.class.getResourceAsStream(resource), resource);
     }
 
     /** Runs a script whose effect does not matter after a failure. */

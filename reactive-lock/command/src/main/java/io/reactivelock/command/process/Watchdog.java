@@ -3,9 +3,9 @@ package io.reactivelock.command.process;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.command.terminal.TimeText;
+import io.reactivelock.shared.internal.Resources;
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.io.Writer;
 import java.lang.ProcessBuilder.Redirect;
@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -25,6 +24,7 @@ import java.util.concurrent.TimeUnit;
  * processes.
  */
 public final class Watchdog implements AutoCloseable {
+    private static final String SCRIPT = "watchdog.sh";
     private static final Duration SLICE = Duration.ofMillis(100);
     private static final String END = "end of the replies";
 
@@ -42,7 +42,7 @@ public final class Watchdog implements AutoCloseable {
         List<String> command = new ArrayList<>(Posix.newSession());
         command.addAll(List.of(Posix.SHELL, "-c", "eval \"$WATCHDOG\"", "lock-watchdog", id));
         ProcessBuilder builder = new ProcessBuilder(command).redirectError(Redirect.DISCARD);
-        builder.environment().put("WATCHDOG", script());
+        builder.environment().put("WATCHDOG", Resources.text(Watchdog.class.getResourceAsStream(SCRIPT), SCRIPT));
         builder.environment().put("LC_ALL", "C");
         builder.environment().put("PATH", Posix.toolPath());
         shell = builder.start();
@@ -66,12 +66,6 @@ public final class Watchdog implements AutoCloseable {
     /** Returns the name of the variable that marks a run's processes. Each run has its own, so that runs can nest. */
     static String mark(String id) {
         return "RLOCK_RUN_" + id;
-    }
-
-    private static String script() throws IOException {
-        try (InputStream script = Objects.requireNonNull(Watchdog.class.getResourceAsStream("watchdog.sh"))) {
-            return new String(script.readAllBytes(), UTF_8);
-        }
     }
 
     public boolean isAlive() {

@@ -128,7 +128,7 @@ class HouseRulesTest {
                         ENGINE,
                         "io.reactivelock.fencing",
                         "io.reactivelock.fencing.internal..",
-                        "io.reactivelock.fencing.postgresql",
+                        "io.reactivelock.fencing.postgresql..",
                         "io.reactivelock.fencing.r2dbc.."));
     }
 
@@ -219,12 +219,12 @@ class HouseRulesTest {
                 "reactor..",
                 "org.reactivestreams..");
         needsOnly(
-                in("io.reactivelock.fencing.postgresql"),
+                in("io.reactivelock.fencing.postgresql.."),
                 "io.reactivelock",
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.postgresql..");
         Stream.of(RULES).forEach(HouseRulesTest::protocolNeedsOnly);
-        protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql", "io.reactivelock.fencing.postgresql.internal");
+        protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql");
         protocolNeedsOnly("io.reactivelock.fencing.internal.mysql", "io.reactivelock.fencing.mysql.internal");
         needsOnly(
                 in("io.reactivelock.fencing.r2dbc.."),
@@ -324,14 +324,14 @@ class HouseRulesTest {
                 .check(classes);
     }
 
-    /** Checks a package of the protocol. The guard's shared public types, such as RowFence, are in "postgresql". */
+    /** Checks a package of the protocol. The types that both dialects share, such as FenceCall, are in "postgresql". */
     private static void protocolNeedsOnly(String own, String... further) {
         Stream<String> shared = Stream.of(
                 own,
                 "io.reactivelock",
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.internal.turns",
-                "io.reactivelock.fencing.postgresql",
+                "io.reactivelock.fencing.postgresql..",
                 "io.reactivelock.sql.internal..",
                 "reactor..",
                 "org.reactivestreams..");

@@ -1,13 +1,10 @@
 package io.reactivelock.operate.page;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import io.reactivelock.shared.internal.Resources;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
-import java.util.Objects;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -45,11 +42,7 @@ final class Document {
 
     /** A browser hashes the text after it has changed each CRLF, as in a checkout on Windows, to LF. */
     private static String resource(String name) {
-        try (InputStream in = Objects.requireNonNull(Document.class.getResourceAsStream(name), name)) {
-            return new String(in.readAllBytes(), StandardCharsets.UTF_8).replace("\r\n", "\n");
-        } catch (IOException e) {
-            throw new UncheckedIOException("the resource " + name + " cannot be read", e);
-        }
+        return Resources.text(Document.class.getResourceAsStream(name), name).replace("\r\n", "\n");
     }
 
     private static String hash(String text) {

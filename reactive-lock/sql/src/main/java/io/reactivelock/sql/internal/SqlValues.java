@@ -6,14 +6,10 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Readable;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.shared.internal.Texts;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /** Stateless helpers with which the SQL lock backends bind parameters, read columns and load their scripts. */
 public final class SqlValues {
@@ -41,15 +37,6 @@ public final class SqlValues {
     /** Converts to milliseconds, rounding up. */
     public static Long millis(Duration duration) {
         return duration.plusNanos(999_999).toMillis();
-    }
-
-    /** Reads and closes a resource. The caller opens it, because a named module hides its resources. */
-    public static String script(@Nullable InputStream resource, String name) {
-        try (InputStream in = Objects.requireNonNull(resource, name)) {
-            return new String(in.readAllBytes(), UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 
     /** Returns a driver's message for use in the backend's own, shortened if it is long. It adds no quotation marks. */

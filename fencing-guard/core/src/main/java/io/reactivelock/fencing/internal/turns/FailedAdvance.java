@@ -2,7 +2,6 @@ package io.reactivelock.fencing.internal.turns;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
-import io.reactivelock.fencing.GrantRetry;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.RefusableLease;

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.internal.PostgresFence;
 import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 import java.util.HexFormat;

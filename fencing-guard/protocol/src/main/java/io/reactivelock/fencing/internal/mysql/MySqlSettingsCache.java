@@ -2,7 +2,7 @@ package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
-import io.reactivelock.fencing.postgresql.FenceErrors.Stage;
+import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.Fences;
 import io.reactivelock.fencing.internal.session.Reply;
-import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

@@ -4,7 +4,7 @@ import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.SqlPool;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession.Binding;
-import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import java.util.Set;
 import reactor.util.Loggers;
 

@@ -4,7 +4,7 @@ import io.reactivelock.fencing.internal.CallRunner;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.fencing.postgresql.FenceCall;
+import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import java.util.List;
 import reactor.core.publisher.Mono;
 

@@ -6,7 +6,7 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.SqlOnce;
-import io.reactivelock.fencing.postgresql.PostgresFence;
+import io.reactivelock.fencing.postgresql.internal.PostgresFence;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.time.Duration;
 import java.util.function.Function;

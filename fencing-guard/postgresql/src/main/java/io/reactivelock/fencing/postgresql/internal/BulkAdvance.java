@@ -1,4 +1,4 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;

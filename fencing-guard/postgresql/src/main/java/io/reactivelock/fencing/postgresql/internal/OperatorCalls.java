@@ -1,7 +1,7 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
-import static io.reactivelock.fencing.postgresql.FenceFunction.parameter;
+import static io.reactivelock.fencing.postgresql.internal.FenceFunction.parameter;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;

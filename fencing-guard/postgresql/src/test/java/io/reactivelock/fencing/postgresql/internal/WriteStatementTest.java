@@ -1,4 +1,4 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

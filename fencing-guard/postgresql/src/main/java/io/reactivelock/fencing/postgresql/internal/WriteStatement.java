@@ -1,10 +1,9 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 import static io.reactivelock.fencing.postgresql.internal.Lexemes.isDigit;
 import static io.reactivelock.fencing.postgresql.internal.Lexemes.isStartOfWord;
 
-import io.reactivelock.fencing.postgresql.internal.Lexemes;
 import java.util.Locale;
 import java.util.Set;
 

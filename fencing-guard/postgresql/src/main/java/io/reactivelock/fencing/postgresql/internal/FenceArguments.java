@@ -1,12 +1,13 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.Checks;
 import java.util.Objects;
 
 /** Validation of the guard's arguments. */
-final class FenceArguments {
+public final class FenceArguments {
     private static final int MAX_LENGTH = 512;
     private static final int MAX_EXPRESSION = 10_000;
 
@@ -32,7 +33,14 @@ final class FenceArguments {
         }
     }
 
-    static void requireName(String what, String name) {
+    /** Returns the lock name of a key, and rejects a token of another lock. */
+    static String resource(RowFence rows, String key, FencingToken token) {
+        String resource = rows.prefix() + Objects.requireNonNull(key, "key");
+        require(resource, token);
+        return resource;
+    }
+
+    public static void requireName(String what, String name) {
         requireText(what, name);
         if (name.length() > MAX_LENGTH) {
             throw new IllegalArgumentException(

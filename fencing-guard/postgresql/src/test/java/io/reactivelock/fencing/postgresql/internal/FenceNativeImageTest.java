@@ -1,4 +1,4 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import io.reactivelock.NativeImageHints;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 /**
  * A user's statement combined with the fence check.

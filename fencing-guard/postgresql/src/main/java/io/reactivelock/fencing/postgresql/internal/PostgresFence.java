@@ -1,10 +1,11 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
-import static io.reactivelock.fencing.postgresql.FenceArguments.holder;
+import static io.reactivelock.fencing.postgresql.internal.FenceArguments.holder;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.List;
@@ -318,7 +319,7 @@ public final class PostgresFence {
      * @return the call; its result is one row without a value
      */
     public FenceCall advance(RowFence rows, String key, FencingToken token) {
-        String resource = rows.resource(key, token);
+        String resource = FenceArguments.resource(rows, key, token);
         return new FenceCall(
                 "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
                 FenceSql.ADVANCE_ROWS,
@@ -337,7 +338,7 @@ public final class PostgresFence {
      *     {@link #confirm(RowFence, String, FencingToken)} to verify the token
      */
     public FenceCall update(RowFence rows, String key, FencingToken token, String sql) {
-        String resource = rows.resource(key, token);
+        String resource = FenceArguments.resource(rows, key, token);
         FencedStatement statement = ofRows.computeIfAbsent(
                         rows, fence -> new FencedStatements(write -> FenceSql.fencedRows(write, fence)))
                 .of(sql);
@@ -358,7 +359,7 @@ public final class PostgresFence {
      * @return the call; its result is one row without a value
      */
     public FenceCall confirm(RowFence rows, String key, FencingToken token) {
-        String resource = rows.resource(key, token);
+        String resource = FenceArguments.resource(rows, key, token);
         return new FenceCall(
                 "update of resource '" + excerpt(resource) + "' with token " + token.value(),
                 FenceSql.CONFIRM_ROWS,

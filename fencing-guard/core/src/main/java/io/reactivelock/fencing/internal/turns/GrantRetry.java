@@ -1,31 +1,16 @@
-package io.reactivelock.fencing;
+package io.reactivelock.fencing.internal.turns;
 
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.shared.internal.RefusedGrantException;
 import java.util.Objects;
 import java.util.function.Function;
 
 /**
  * One attempt of {@code withLock} to get a token that the storage accepts. A rejected advance means that the lock
- * backend has lost its token counter. The next attempt then requests a token above the fence. This class is for guards
- * that use another lock client and so cannot implement {@link FencingGuard}.
- *
- * <pre>{@code
- * <T> Future<T> withLock(LockRequest request, Function<Lease, Future<T>> work) {
- *     return grant(GrantRetry.first(request, options), work);
- * }
- *
- * <T> Future<T> grant(GrantRetry grant, Function<Lease, Future<T>> work) {
- *     return locks.withLock(
- *                     grant.request(),
- *                     lease -> advance(lease)
- *                             .recover(error -> Future.failedFuture(grant.advanceFailed(error)))
- *                             .compose(done -> work.apply(lease)))
- *             .recover(error -> grant.failed(error, next -> grant(next, work), Future::failedFuture));
- * }
- * }</pre>
- *
- * <p>Immutable.
+ * backend has lost its token counter. The next attempt then requests a token above the fence. Immutable.
  */
 public final class GrantRetry {
     private final LockRequest request;

@@ -1,19 +1,18 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
-import static io.reactivelock.fencing.postgresql.FenceFunction.limitLockWaits;
-import static io.reactivelock.fencing.postgresql.FenceFunction.parameter;
+import static io.reactivelock.fencing.postgresql.internal.FenceFunction.limitLockWaits;
+import static io.reactivelock.fencing.postgresql.internal.FenceFunction.parameter;
 
 import io.reactivelock.fencing.FencingGuardException;
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
-import java.util.Objects;
+import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.shared.internal.Resources;
 
 /** The SQL that the guard sends to PostgreSQL, independent of the driver. */
 final class FenceSql {
+    private static final String SCRIPT = "/io/reactivelock/fencing/postgresql/fencing_guard.sql";
+
     /** Creates the tables and functions in one statement. */
-    static final String SCHEMA = resource("/io/reactivelock/fencing/postgresql/fencing_guard.sql");
+    static final String SCHEMA = Resources.text(FenceSql.class.getResourceAsStream(SCRIPT), SCRIPT);
 
     /*
      * Every argument of a function has a cast and every operator names its schema. Otherwise another user's overload in
@@ -162,7 +161,7 @@ final class FenceSql {
         int parameters = statement.parameters();
         return condition(
                 statement,
-                "(" + rows.quotedColumn() + ")::pg_catalog.text OPERATOR(pg_catalog.=) "
+                "(" + quoted(rows.column()) + ")::pg_catalog.text OPERATOR(pg_catalog.=) "
                         + parameter(parameters + 1, "text")
                         + " AND fence OPERATOR(pg_catalog.=) " + parameter(parameters + 2, "int8")
                         + " AND fence_holder OPERATOR(pg_catalog.=) " + parameter(parameters + 3, "text"));
@@ -189,6 +188,10 @@ final class FenceSql {
                 + " FOR UPDATE)";
     }
 
+    private static String quoted(String identifier) {
+        return '"' + identifier.replace("\"", "\"\"") + '"';
+    }
+
     private static String next(int array, String type) {
         return "(" + parameter(array, type) + ")[place OPERATOR(pg_catalog.+) 1]";
     }
@@ -196,13 +199,5 @@ final class FenceSql {
     private static String fence(int parameters) {
         return parameter(parameters + 1, "text") + ", " + parameter(parameters + 2, "int8") + ", "
                 + parameter(parameters + 3, "text");
-    }
-
-    private static String resource(String name) {
-        try (InputStream in = FenceSql.class.getResourceAsStream(name)) {
-            return new String(Objects.requireNonNull(in, name).readAllBytes(), StandardCharsets.UTF_8);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
     }
 }

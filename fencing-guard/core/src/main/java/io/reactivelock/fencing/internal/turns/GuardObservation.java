@@ -1,6 +1,10 @@
-package io.reactivelock.fencing;
+package io.reactivelock.fencing.internal.turns;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardObserver;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.StaleTokenException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -8,9 +12,7 @@ import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
-/**
- * A helper for guard implementations that notifies a {@link FencingGuardObserver} and logs its exceptions. Thread-safe.
- */
+/** Notifies a {@link FencingGuardObserver}, and logs its exceptions. Thread-safe. */
 public final class GuardObservation {
     private static final Logger LOG = Loggers.getLogger(FencingGuardObserver.class);
 
@@ -60,7 +62,7 @@ public final class GuardObservation {
      * @param error the error of the call
      */
     public void ended(Throwable error) {
-        if (observer == null || !(error instanceof FencingException own) || !own.isNew()) {
+        if (observer == null || !(error instanceof ObservedException own) || !own.isNew()) {
             return;
         }
         tell(() -> {

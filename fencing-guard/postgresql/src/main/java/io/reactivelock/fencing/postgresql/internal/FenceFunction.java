@@ -1,4 +1,4 @@
-package io.reactivelock.fencing.postgresql;
+package io.reactivelock.fencing.postgresql.internal;
 
 import java.util.Arrays;
 import java.util.Locale;
