@@ -3,8 +3,7 @@
 
 -- Raises the error for an unguarded write to an enforced table. A lock name is made of the row's values, so the message
 -- has it only for a role that may read every row. PostgreSQL treats the key of a violated constraint alike. Without a
--- name, the message has the expression that computes it. A released script may replace this function, which changes
--- only the text.
+-- name, the message has the expression that computes it.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_unfenced() RETURNS trigger
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 DECLARE

@@ -23,6 +23,7 @@ enum GuardVersion {
     EIGHTH("79076176"),
     NINTH("3f4ea31e"),
     TENTH("ee40f955"),
+    PREVIOUS(ReleasedSql.PREVIOUS),
     CURRENT(null);
 
     private static final String RESOURCE = "/io/reactivelock/fencing/postgresql/fencing_guard.sql";

@@ -58,7 +58,7 @@ class JdbcPostgresTest extends AllContracts {
     @Test
     @DisplayName("E2: a grant advances the fence of its pool, but not that of a subclass, which may switch schemas")
     void advancesOnlyTheFenceOfAPlainPool() {
-        store.query("CREATE TABLE fencing_guard (); CREATE FUNCTION fencing_guard_try_advance(text, bigint, text)"
+        store.query("CREATE TABLE fencing_guard (); CREATE FUNCTION fencing_guard_try_advance_2(text, bigint, text)"
                 + " RETURNS boolean LANGUAGE sql AS 'SELECT true'");
         HikariDataSource pool = store.pool();
         try (HikariDataSource subclass = new HikariDataSource() {}) {

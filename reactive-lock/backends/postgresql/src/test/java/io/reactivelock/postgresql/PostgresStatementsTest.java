@@ -60,7 +60,7 @@ class PostgresStatementsTest {
     @DisplayName("a later cycle takes two plain updates, and its token is above all reserved tokens")
     void aLaterCycleTakesTwoPlainUpdates() {
         fixture.execute("UPDATE reactive_lock SET token = 9000000000000000000, tokens = 5;"
-                + " DROP FUNCTION reactive_lock_acquire_2");
+                + " DROP FUNCTION reactive_lock_acquire_3");
 
         assertThat(inStatements(1, attempt(second))).isEqualTo(new Granted(9000000000000000005L, 1, false, LEASE));
         assertThat(fixture.query("SELECT tokens FROM reactive_lock")).isEqualTo("1");
@@ -167,7 +167,7 @@ class PostgresStatementsTest {
     @DisplayName("E2: a later grant advances the fence in its own statement, and reports a fence that it skipped")
     void aLaterGrantAdvancesTheFenceInItsOwnStatement() {
         fixture.execute("CREATE TABLE fencing_guard (resource text, token bigint, holder text);"
-                + " CREATE FUNCTION fencing_guard_try_advance(text, bigint, text) RETURNS boolean LANGUAGE sql AS $$"
+                + " CREATE FUNCTION fencing_guard_try_advance_2(text, bigint, text) RETURNS boolean LANGUAGE sql AS $$"
                 + " INSERT INTO " + fixture.schema + ".fencing_guard SELECT $1, $2, $3"
                 + " WHERE NOT EXISTS (SELECT FROM " + fixture.schema + ".fencing_guard) RETURNING true;"
                 + " SELECT EXISTS (SELECT FROM " + fixture.schema + ".fencing_guard WHERE token = $2) $$");

@@ -12,6 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
  * {@code nightly}, because the default build must pass without the history. Thread-safe.
  */
 public final class ReleasedSql {
+    /** The newest release, which is the only one whose instances may run beside today's. */
+    public static final String PREVIOUS = "e20dd244";
+
     private static final String RESOURCES = "/src/main/resources/io/reactivelock/";
     private static final Map<String, String> SCRIPTS = new ConcurrentHashMap<>();
 
