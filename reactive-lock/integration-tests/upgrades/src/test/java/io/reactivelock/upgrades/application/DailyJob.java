@@ -16,7 +16,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
-/** Stores the record of a job's last period. Needs the API of 79076176. */
+/** Stores the record of a job's last period. */
 public final class DailyJob {
     public static final String NAME = "job:report";
 

@@ -8,28 +8,22 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.LockBackend;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.Consumer;
 
-/** Runs an application. The arguments are the task ({@code record} or {@code count}), the class and the address. */
+/** Runs an application. The arguments are the task, the class and the address. */
 public final class Main {
     private Main() {}
 
     public static void main(String[] arguments) {
-        run(arguments, application -> {});
-    }
-
-    /** @param recordMore stores data that needs a later API */
-    static void run(String[] arguments, Consumer<Application> recordMore) {
         try {
             Application application = Application.open(
                     Class.forName(arguments[1]).asSubclass(Application.class),
                     List.of(arguments).subList(2, arguments.length));
             application.createSchema();
-            if (arguments[0].equals("record")) {
-                record(application);
-                recordMore.accept(application);
-            } else {
-                count(application);
+            switch (arguments[0]) {
+                case "start" -> {}
+                case "record" -> record(application);
+                case "count" -> count(application);
+                default -> throw new IllegalArgumentException("No task " + arguments[0]);
             }
         } catch (Throwable e) {
             e.printStackTrace();
@@ -55,6 +49,14 @@ public final class Main {
         if (application instanceof GuardedApplication guarded) {
             guarded.writeFences();
             Scenario.report("fences");
+        }
+        Operator.record(application);
+        if (application instanceof SqlApplication sql) {
+            Payments.record(sql);
+        }
+        if (backend.notes().isPresent()) {
+            DailyJob.record(application);
+            MonitoredJobs.record(application);
         }
     }
 

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
-/** Stores the success notes of a job that has run, and of one that has not. Needs the API of 3f4ea31e. */
+/** Stores the success notes of a job that has run, and of one that has not. */
 public final class MonitoredJobs {
     public static final String SUCCEEDED = "job:export";
     public static final String WAITING = "job:import";

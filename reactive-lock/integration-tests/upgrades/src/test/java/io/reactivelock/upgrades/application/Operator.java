@@ -20,7 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import reactor.core.publisher.Mono;
 
-/** Stores the data of operators: a revoked lock, and their notes. Needs the API of 0e56bb1b. */
+/** Stores the data of operators: a revoked lock, and their notes. */
 public final class Operator {
     /** A lock and a resource. Its revocation stops after the take-over, so the lock keeps its stand-in. */
     public static final String REVOKED = "revoked";

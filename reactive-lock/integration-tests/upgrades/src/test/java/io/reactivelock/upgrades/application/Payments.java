@@ -18,7 +18,7 @@ import io.vertx.sqlclient.SqlConnectOptions;
 import java.util.List;
 import reactor.core.publisher.Mono;
 
-/** A service with idempotent requests on a loopback port, and its client. Needs the API of 0e56bb1b. */
+/** A service with idempotent requests on a loopback port, and its client. */
 public final class Payments implements AutoCloseable {
     /** The empty name stands for a request without a principal. */
     public static final List<String> CALLERS = List.of("", "zoë");

@@ -5,7 +5,6 @@ import static io.reactivelock.upgrades.application.Scenario.await;
 
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
-import java.time.Duration;
 import java.util.List;
 
 /** Keeps locks, fences and data in PostgreSQL. */
@@ -14,10 +13,7 @@ public final class PostgresApplication extends SqlApplication {
 
     public PostgresApplication(List<String> address) {
         super(address, "$1");
-        // Releases before 2026-12-31 lose a handed-off lock unless they renew it within the claim time.
-        backend = PostgresLockBackend.create(database, database)
-                .claimTime(Duration.ofMinutes(1))
-                .replyTimeout(PATIENCE);
+        backend = PostgresLockBackend.create(database, database).replyTimeout(PATIENCE);
     }
 
     @Override
