@@ -23,10 +23,10 @@ record DemoPage(LockOperations operations, URI uri) {
     private static final Duration TIMEOUT = Duration.ofSeconds(15);
 
     /** Serves the page until the resources close. Returns empty if the store cannot list its locks. */
-    static Optional<DemoPage> open(DemoServers servers, Duration lease, boolean revoking, Resources resources) {
+    static Optional<DemoPage> open(DemoServers servers, boolean revoking, Resources resources) {
         ModeRun.Setting setting = servers.setting();
         DemoDatabase database = DemoDatabase.open(setting.database(), setting.schema());
-        LockBackend backend = Session.backend(setting.locks(), setting.run(), lease, database);
+        LockBackend backend = Session.backend(setting.locks(), setting.run(), database);
         resources.open(() ->
                 (AutoCloseable) () -> backend.close().then(database.close()).block(TIMEOUT));
         if (backend.directory().flatMap(directory -> directory.listing()).isEmpty()) {

@@ -1,24 +1,14 @@
 package io.reactivelock.demo;
 
 import io.r2dbc.spi.ConnectionFactoryOptions;
-import io.reactivelock.hazelcast.HazelcastLockBackend;
-import io.reactivelock.testservers.EtcdServer;
-import io.reactivelock.testservers.HazelcastCluster;
-import io.reactivelock.testservers.KubernetesServer;
-import io.reactivelock.testservers.MongoServer;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
-import io.reactivelock.testservers.ZooKeeperEnsemble;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -66,12 +56,6 @@ record DemoServers(
         Optional<Server> namedPostgres = Optional.ofNullable(postgresUrl).map(url -> named(url, schema));
         Optional<Server> lockServer = switch (locks) {
             case REDIS -> namedRedis.or(() -> Optional.of(embeddedRedis(resources)));
-            case ETCD -> Optional.of(etcd(resources));
-            case ZOOKEEPER -> Optional.of(zooKeeper(resources));
-            case KUBERNETES -> Optional.of(kubernetes(resources));
-            case MONGODB -> Optional.of(mongo(resources));
-            case HAZELCAST -> Optional.of(hazelcast(resources));
-            case QUORUM -> Optional.of(quorum(resources));
             case POSTGRES, MYSQL, MARIADB -> Optional.empty();
         };
         Server stock = switch (locks) {
@@ -133,60 +117,6 @@ record DemoServers(
         return new Server(server.uri(), server.description(), false);
     }
 
-    private static Server etcd(Resources resources) {
-        EtcdServer.missingExecutable().ifPresent(reason -> {
-            throw new DemoException("etcd cannot be started: " + reason + ".");
-        });
-        EtcdServer server = resources.open(() -> start("etcd", "try --locks=redis", EtcdServer::start));
-        return new Server(server.uri(), server.description(), false);
-    }
-
-    private static Server kubernetes(Resources resources) {
-        KubernetesServer.missing().ifPresent(reason -> {
-            throw new DemoException("Kubernetes cannot be started: " + reason + ".");
-        });
-        KubernetesServer server =
-                resources.open(() -> start("Kubernetes", "try --locks=redis", KubernetesServer::start));
-        String uri = Session.KUBERNETES
-                + String.join(
-                        ",",
-                        server.url(),
-                        server.newNamespace(),
-                        server.caFile().toString(),
-                        server.tokenFile().toString());
-        return new Server(uri, "kube-apiserver, embedded, " + server.url(), false);
-    }
-
-    private static Server quorum(Resources resources) {
-        List<Server> servers =
-                Stream.generate(() -> embeddedRedis(resources)).limit(3).toList();
-        return new Server(
-                servers.stream().map(Server::uri).collect(Collectors.joining(",", Session.QUORUM, "")),
-                servers.stream().map(Server::description).collect(Collectors.joining("; ")),
-                false);
-    }
-
-    /** Starts ZooKeeper with a short tick, so that a paused process loses its locks quickly. */
-    private static Server zooKeeper(Resources resources) {
-        ZooKeeperEnsemble server = resources.open(() ->
-                start("ZooKeeper", "try --locks=redis", () -> ZooKeeperEnsemble.start(1, Map.of("tickTime", "100"))));
-        return new Server(
-                Session.ZOOKEEPER + server.connectString(), "ZooKeeper, embedded, " + server.connectString(), false);
-    }
-
-    private static Server mongo(Resources resources) {
-        MongoServer server = resources.open(() -> start("MongoDB", "try --locks=redis", MongoServer::start));
-        return new Server(server.connectionString(), server.description(), false);
-    }
-
-    private static Server hazelcast(Resources resources) {
-        HazelcastCluster cluster =
-                resources.open(() -> start("Hazelcast", "try --locks=redis", () -> HazelcastCluster.start(3)));
-        // Create the CP group of the locks in advance, because that takes longer than a lease time.
-        HazelcastLockBackend.create(cluster.members().get(0)).ping().block(TIMEOUT);
-        return new Server(HazelcastLocks.uri(cluster), "Hazelcast, three members, embedded", false);
-    }
-
     private static Server embeddedPostgres(Resources resources) {
         PostgresServer server = resources.open(() -> start(
                 "PostgreSQL",
@@ -198,7 +128,7 @@ record DemoServers(
     private static Server mySql(LockStore store, MySqlFlavour flavour, Resources resources) {
         flavour.missingExecutable().ifPresent(reason -> {
             throw new DemoException("The server for --locks=" + store + " cannot be started: " + reason
-                    + ". The script .ci/" + store + " fetches one and prints its path.");
+                    + ". The command .ci/server " + store + " fetches one and prints its path.");
         });
         MySqlServer server =
                 resources.open(() -> start("database", "try --locks=postgres", () -> MySqlServer.start(flavour)));

@@ -10,16 +10,7 @@ enum LockStore {
     /** A MySQL server, which also holds the stock. */
     MYSQL,
     /** A MariaDB server, which also holds the stock. */
-    MARIADB,
-    ETCD,
-    ZOOKEEPER,
-    /** The Leases of an API server without nodes. */
-    KUBERNETES,
-    /** MongoDB, or an emulator if the machine has no MongoDB. */
-    MONGODB,
-    HAZELCAST,
-    /** Three independent Redis servers. */
-    QUORUM;
+    MARIADB;
 
     /** Returns the name used on the command line. */
     @Override

@@ -89,7 +89,7 @@ final class RevokeDemo implements Callable<Integer> {
         DemoWorkerProcess worker = resources.open(() -> DemoWorkerProcess.start(1));
         DemoServers servers = DemoServers.open(LockStore.REDIS, null, null, resources);
         out.println("Servers: " + servers.locks() + "; " + servers.stock());
-        DemoPage page = DemoPage.open(servers, LEASE, true, resources).orElseThrow();
+        DemoPage page = DemoPage.open(servers, true, resources).orElseThrow();
         servers.database()
                 .addItem(ITEM, 1)
                 .thenMany(worker.tell(id -> servers.setting().open(id, DemoMode.GUARDED, LEASE)))

@@ -1,19 +1,11 @@
 package io.reactivelock.demo;
 
-import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.kubernetes.KubernetesLockBackend;
-import io.reactivelock.mongodb.MongoLockBackend;
-import io.reactivelock.quorum.QuorumLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.zookeeper.ZooKeeperLockBackend;
-import java.nio.file.Path;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -22,17 +14,6 @@ import reactor.core.scheduler.Schedulers;
 
 /** The state of one worker in one mode. */
 final class Session {
-    /** The prefix of a ZooKeeper address. */
-    static final String ZOOKEEPER = "zookeeper://";
-
-    /** The prefix of the comma-separated addresses of a quorum. */
-    static final String QUORUM = "quorum:";
-
-    /** Precedes the url, the namespace, the certificate's file and the token's file, separated by commas. */
-    static final String KUBERNETES = "kubernetes:";
-
-    private static final Duration SHORTEST_SESSION = Duration.ofSeconds(1);
-
     /** The number of buyers of one item that are served concurrently. */
     private static final int COUNTERS = 8;
 
@@ -63,8 +44,8 @@ final class Session {
     }
 
     private static DemoLocks locks(Command.Open command, Counters counters, DemoDatabase database) {
-        LockBackend backend = backend(command.locks(), command.run(), command.lease(), database);
-        return DemoLocks.create(backend, counters, namePrefix(command.mode()), leaseTime(backend, command.lease()));
+        LockBackend backend = backend(command.locks(), command.run(), database);
+        return DemoLocks.create(backend, counters, namePrefix(command.mode()), command.lease());
     }
 
     /** Returns the lock name of an item in a mode, without the item's number. */
@@ -73,44 +54,8 @@ final class Session {
     }
 
     /** Opens the lock store. Redis can be the user's own, so the run keeps its locks and notes under a key prefix. */
-    static LockBackend backend(@Nullable String server, String run, Duration lease, DemoDatabase database) {
-        LockBackend backend = server == null ? database.locks() : backend(server, lease);
-        return backend instanceof RedisLockBackend redis ? redis.keyPrefix(run) : backend;
-    }
-
-    /** Returns the wanted lease time, limited to the backend's maximum. */
-    static Duration leaseTime(LockBackend backend, Duration wanted) {
-        Duration longest = backend.leaseTimes().longest();
-        return longest.compareTo(wanted) < 0 ? longest : wanted;
-    }
-
-    static LockBackend backend(String server, Duration lease) {
-        if (server.startsWith(ZOOKEEPER)) {
-            return ZooKeeperLockBackend.create(server.substring(ZOOKEEPER.length()))
-                    .sessionTimeout(lease.compareTo(SHORTEST_SESSION) < 0 ? SHORTEST_SESSION : lease);
-        }
-        if (server.startsWith(QUORUM)) {
-            return QuorumLockBackend.of(
-                    Stream.of(server.substring(QUORUM.length()).split(",", -1))
-                            .map(RedisLockBackend::create)
-                            .toArray(LockBackend[]::new));
-        }
-        if (server.startsWith(KUBERNETES)) {
-            String[] parts = server.substring(KUBERNETES.length()).split(",", -1);
-            return KubernetesLockBackend.builder()
-                    .url(parts[0])
-                    .namespace(parts[1])
-                    .caFile(Path.of(parts[2]))
-                    .tokenFile(Path.of(parts[3]))
-                    .build();
-        }
-        if (server.startsWith(HazelcastLocks.SCHEME)) {
-            return new HazelcastLocks(server);
-        }
-        if (server.startsWith("mongodb:")) {
-            return MongoLockBackend.create(server);
-        }
-        return server.startsWith("http") ? EtcdLockBackend.create(server) : RedisLockBackend.create(server);
+    static LockBackend backend(@Nullable String redis, String run, DemoDatabase database) {
+        return redis == null ? database.locks() : RedisLockBackend.create(redis).keyPrefix(run);
     }
 
     Mono<Void> sell(Command.Sell command, Consumer<Event> events) {

@@ -3,7 +3,6 @@ package io.reactivelock.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisClient;
-import io.reactivelock.testservers.EtcdServer;
 import io.reactivelock.testservers.MySqlFlavour;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
@@ -80,18 +79,6 @@ class DemoShopTest {
         assertThat(console.exitCode()).isZero();
     }
 
-    @Test
-    @Tag("nightly")
-    @DisplayName("E1: etcd never grants a lock twice, but a paused holder still writes late and needs the guard")
-    void rejectsStaleWritesWithLocksInEtcd() {
-        assumeEtcd();
-        Console console =
-                Console.run("--locks=etcd", "--processes=2", "--buyers=60", "--stock=20", "--items=2", "--pauses=1");
-
-        assertThat(console.out()).startsWith("Servers: etcd ").contains("no unit was sold twice.");
-        assertThat(console.exitCode()).isZero();
-    }
-
     @ParameterizedTest
     @EnumSource(MySqlFlavour.class)
     @Tag("nightly")
@@ -117,11 +104,6 @@ class DemoShopTest {
         assertThat(modes.get(2).get("lostUpdates").asLong()).isZero();
         assertThat(modes.get(2).get("staleWritesRejected").asLong()).isPositive();
         assertThat(modes.get(2).get("sold").asLong()).isEqualTo(20);
-    }
-
-    /** Skips the test, with a message, if etcd is not installed. */
-    static void assumeEtcd() {
-        EtcdServer.missingExecutable().ifPresent(DemoShopTest::skip);
     }
 
     private static void skip(String reason) {
