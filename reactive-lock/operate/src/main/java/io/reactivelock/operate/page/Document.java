@@ -33,7 +33,7 @@ final class Document {
     }
 
     String html(PageViewer viewer) {
-        Json settings = new Json()
+        PageJson settings = new PageJson()
                 .put("store", store)
                 .put("csrfHeader", viewer.csrfHeader())
                 .put("csrfToken", viewer.csrfToken());

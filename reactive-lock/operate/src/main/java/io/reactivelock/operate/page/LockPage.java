@@ -100,7 +100,7 @@ public final class LockPage {
             return refused(403, "a revocation must come from the page itself");
         }
         return request.isJson()
-                ? revoke(FlatJson.parse(request.body()), viewer)
+                ? revoke(PageJson.parse(request.body()), viewer)
                 : refused(415, "a revocation must have the type application/json");
     }
 
@@ -167,7 +167,7 @@ public final class LockPage {
                 .start(release.map(choice -> choice.applyTo(revocation)), grant, revocations, waits);
     }
 
-    private Json overview(PageViewer viewer) {
+    private PageJson overview(PageViewer viewer) {
         return overview.look()
                 .json(viewer)
                 .put("canList", operations.canList())
@@ -212,7 +212,7 @@ public final class LockPage {
                 .onErrorStop(); // G11
     }
 
-    private static PageReply ok(Json json) {
+    private static PageReply ok(PageJson json) {
         return PageReply.json(200, json);
     }
 

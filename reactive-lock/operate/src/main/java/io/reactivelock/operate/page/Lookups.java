@@ -27,43 +27,43 @@ record Lookups(LockSource source, ClientInfoCache clients, PageViewer viewer) {
     private static final Duration FENCE_TIME = Duration.ofSeconds(5);
 
     /** Returns one lock with its queue and its fence. The member {@code lock} is missing if the lock is free. */
-    Mono<Json> detail(String name) {
+    Mono<PageJson> detail(String name) {
         Mono<Row> row = source.inspect(name).flatMap(seen -> Row.detailed(seen, clients));
         return Mono.zip(
-                row.flatMap(this::withFinished).switchIfEmpty(Mono.fromSupplier(Json::new)),
+                row.flatMap(this::withFinished).switchIfEmpty(Mono.fromSupplier(PageJson::new)),
                 fence(name),
                 (json, fence) -> json.put("fence", fence));
     }
 
     /** Permits can have many holders, so only the holder of a lock is asked for. */
-    private Mono<Json> withFinished(Row row) {
+    private Mono<PageJson> withFinished(Row row) {
         return Flux.fromIterable(source.isLock() ? row.holds() : List.of())
                 .concatMap(source.operations()::hasFinished)
                 .any(Boolean::booleanValue)
-                .map(finished -> new Json().put("lock", row.json(viewer)).put("finished", finished));
+                .map(finished -> new PageJson().put("lock", row.json(viewer)).put("finished", finished));
     }
 
     /** A guard that fails must not hide the holder. */
-    private Mono<Json> fence(String name) {
+    private Mono<PageJson> fence(String name) {
         if (!source.operations().hasGuard()) {
-            return Mono.just(new Json().put("state", "unguarded"));
+            return Mono.just(new PageJson().put("state", "unguarded"));
         }
         Mono<FencingToken> silence = Mono.error(
                 () -> new TimeoutException("the guard's storage did not reply within " + Texts.duration(FENCE_TIME)));
         return source.operations()
                 .fence(name)
                 .timeout(FENCE_TIME, silence, source.operations().scheduler())
-                .map(token -> new Json()
+                .map(token -> new PageJson()
                         .put("state", "found")
                         .put("token", Long.toString(token.value()))
                         .put("holder", token.holder().toString()))
-                .defaultIfEmpty(new Json().put("state", "none"))
+                .defaultIfEmpty(new PageJson().put("state", "none"))
                 .onErrorResume(failure ->
-                        Mono.just(new Json().put("state", "unknown").put("message", viewer.explain(failure))));
+                        Mono.just(new PageJson().put("state", "unknown").put("message", viewer.explain(failure))));
     }
 
     /** Returns the rows of the names that are held or awaited. */
-    Mono<Json> rows(List<String> names) {
+    Mono<PageJson> rows(List<String> names) {
         if (names.size() > MAX_ROWS) {
             throw new IllegalArgumentException(
                     "a request must have at most " + MAX_ROWS + " names, but had " + names.size());
@@ -74,7 +74,7 @@ record Lookups(LockSource source, ClientInfoCache clients, PageViewer viewer) {
     }
 
     /** Searches for a short time. The browser continues at the returned cursor, or cancels by asking no more. */
-    Mono<Json> find(String prefix, @Nullable String cursor) {
+    Mono<PageJson> find(String prefix, @Nullable String cursor) {
         if (viewer.hidesSome() && cursor != null) {
             throw new IllegalArgumentException("a viewer with masked names must send no cursor");
         }
@@ -100,10 +100,10 @@ record Lookups(LockSource source, ClientInfoCache clients, PageViewer viewer) {
         }
     }
 
-    private Mono<Json> json(Flux<LockSnapshot> locks) {
+    private Mono<PageJson> json(Flux<LockSnapshot> locks) {
         return locks.concatMap(seen -> Row.brief(seen, clients))
                 .map(row -> row.json(viewer))
                 .collectList()
-                .map(rows -> new Json().put("rows", rows));
+                .map(rows -> new PageJson().put("rows", rows));
     }
 }

@@ -135,14 +135,14 @@ final class Overview {
     }
 
     /** Returns the overview. A part that was not read yet is missing, which differs from an empty part. */
-    Json json(PageViewer viewer) {
+    PageJson json(PageViewer viewer) {
         long now = locks.now();
         PassCounts current = running;
         PassCounts last = complete;
         PassCounts shown = last == null ? current : last;
         List<Row> table = rows;
         List<LockEvent> recent = events;
-        return new Json()
+        return new PageJson()
                 .put("figures", shown.figures(now))
                 .put("pass", shown.equals(current) ? null : current.figures(now))
                 .put("groups", viewer.hidesSome() ? null : shown.groups(now))
@@ -165,9 +165,9 @@ final class Overview {
                                 .toList());
     }
 
-    private Json json(LockEvent event, PageViewer viewer) {
+    private PageJson json(LockEvent event, PageViewer viewer) {
         long wallClock = locks.operations().scheduler().now(TimeUnit.MILLISECONDS);
-        return new Json()
+        return new PageJson()
                 .put("revoked", event.kind() == LockEvent.Kind.REVOKED)
                 .put("ago", wallClock - event.at().toEpochMilli())
                 .put("name", viewer.shown(event.name()))
@@ -177,7 +177,7 @@ final class Overview {
                 .put("detail", viewer.hidesSome() ? null : event.detail());
     }
 
-    private static Json json(Map.Entry<String, Throwable> problem, PageViewer viewer) {
-        return new Json().put("part", problem.getKey()).put("message", viewer.explain(problem.getValue()));
+    private static PageJson json(Map.Entry<String, Throwable> problem, PageViewer viewer) {
+        return new PageJson().put("part", problem.getKey()).put("message", viewer.explain(problem.getValue()));
     }
 }

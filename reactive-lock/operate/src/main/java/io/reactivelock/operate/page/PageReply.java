@@ -33,12 +33,12 @@ public final class PageReply {
         return new PageReply(200, EVENT_STREAM, "", updates.map(json -> "data:" + json + "\n\n"));
     }
 
-    static PageReply json(int status, Json json) {
+    static PageReply json(int status, PageJson json) {
         return new PageReply(status, "application/json", json.toString(), Flux.empty());
     }
 
     static PageReply error(int status, String message) {
-        return json(status, new Json().put("error", message));
+        return json(status, new PageJson().put("error", message));
     }
 
     /** {@return the HTTP status} */

@@ -73,11 +73,11 @@ final class PageRevocation {
     }
 
     private PageReply reply(int status, @Nullable String error) {
-        List<Json> done = steps.stream()
-                .map(step -> new Json()
+        List<PageJson> done = steps.stream()
+                .map(step -> new PageJson()
                         .put("kind", step.kind().name().toLowerCase(Locale.ROOT))
                         .put("message", step.message()))
                 .toList();
-        return PageReply.json(status, new Json().put("steps", done).put("error", error));
+        return PageReply.json(status, new PageJson().put("steps", done).put("error", error));
     }
 }

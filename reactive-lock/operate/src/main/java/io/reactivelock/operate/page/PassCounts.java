@@ -45,19 +45,19 @@ final class PassCounts {
         return ranking.rows();
     }
 
-    synchronized Json figures(long now) {
+    synchronized PageJson figures(long now) {
         return all.json(now).put("startedAgo", now - started).put("endedAgo", ended == null ? null : now - ended);
     }
 
     /** Returns the busiest groups, and then one entry without a name for all other locks. */
-    synchronized List<Json> groups(long now) {
+    synchronized List<PageJson> groups(long now) {
         List<Map.Entry<String, Count>> sorted = groups.entrySet().stream()
                 .sorted(Map.Entry.<String, Count>comparingByValue(Count.BUSIEST_FIRST)
                         .thenComparing(Map.Entry.comparingByKey()))
                 .toList();
         Count others = new Count();
         others.add(ungrouped);
-        List<Json> shown = new ArrayList<>();
+        List<PageJson> shown = new ArrayList<>();
         for (Map.Entry<String, Count> group : sorted) {
             if (shown.size() < SHOWN_GROUPS) {
                 shown.add(group.getValue().json(now).put("name", group.getKey()));
@@ -106,8 +106,8 @@ final class PassCounts {
             since = Math.min(since, other.since);
         }
 
-        Json json(long now) {
-            return new Json()
+        PageJson json(long now) {
+            return new PageJson()
                     .put("held", held)
                     .put("waiting", waiting)
                     .put("awaited", awaited)

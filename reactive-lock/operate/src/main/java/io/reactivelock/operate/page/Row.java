@@ -45,18 +45,18 @@ record Row(
     }
 
     /** All times are milliseconds at the moment of the reading, which was {@code age} ago. */
-    Json json(PageViewer viewer) {
+    PageJson json(PageViewer viewer) {
         ListedLock lock = seen.lock();
-        return new Json()
+        return new PageJson()
                 .put("kind", seen.source().kind())
                 .put("name", viewer.shown(lock.name()))
                 .put("masked", viewer.hides(lock.name()))
                 .put("age", seen.source().now() - seen.at())
-                .put("limit", (long) lock.limit())
+                .put("limit", lock.limit())
                 .put(
                         "taken",
                         lock.holds().stream().mapToLong(ListedHold::permits).sum())
-                .put("holders", (long) lock.holds().size())
+                .put("holders", lock.holds().size())
                 .put("holds", holds.stream().map(hold -> json(hold, viewer)).toList())
                 .put("waiting", lock.waiting())
                 .put(
@@ -64,10 +64,10 @@ record Row(
                         waiters.stream().map(waiter -> json(waiter, viewer)).toList());
     }
 
-    private Json json(ListedHold hold, PageViewer viewer) {
+    private PageJson json(ListedHold hold, PageViewer viewer) {
         return json(hold.holder(), viewer)
                 .put("token", Long.toString(hold.token()))
-                .put("permits", (long) hold.permits())
+                .put("permits", hold.permits())
                 .put("revoked", hold.isRevoked())
                 .put("release", viewer.operator() == null ? null : release(hold).toString())
                 .put("remaining", hold.remaining().toMillis())
@@ -81,12 +81,12 @@ record Row(
                 : ReleaseMoment.defaultFor(clients.getOrDefault(hold.holder().client(), Optional.empty()));
     }
 
-    private Json json(ListedWaiter waiter, PageViewer viewer) {
+    private PageJson json(ListedWaiter waiter, PageViewer viewer) {
         return json(waiter.holder(), viewer).put("waitedFor", millis(waiter.waitedFor()));
     }
 
-    private Json json(Holder holder, PageViewer viewer) {
-        Json json = new Json().put("holder", holder.toString());
+    private PageJson json(Holder holder, PageViewer viewer) {
+        PageJson json = new PageJson().put("holder", holder.toString());
         clients.getOrDefault(holder.client(), Optional.empty())
                 .filter(info -> !viewer.hidesAll())
                 .ifPresent(info -> json.put("application", info.application())

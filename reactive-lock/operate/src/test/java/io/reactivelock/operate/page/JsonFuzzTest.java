@@ -44,14 +44,14 @@ class JsonFuzzTest extends PageScene {
     void readsWrittenJsonBackEqual() {
         for (int round = 0; round < ROUNDS; round++) {
             Map<String, String> values = new HashMap<>();
-            Json json = new Json();
+            PageJson json = new PageJson();
             for (int i = random.nextInt(4); i > 0; i--) {
                 values.put("key" + i, text());
                 json.put("key" + i, values.get("key" + i));
             }
 
-            assertThat(FlatJson.parse(json.toString())).isEqualTo(values).isEqualTo(reference(json.toString()));
-            assertThat(FlatJson.parse(JsonMapper.shared().writeValueAsString(values)))
+            assertThat(PageJson.parse(json.toString())).isEqualTo(values).isEqualTo(reference(json.toString()));
+            assertThat(PageJson.parse(JsonMapper.shared().writeValueAsString(values)))
                     .isEqualTo(values);
             assertThat(json.toString()).matches("[ -~&&[^<>&]]*");
         }
@@ -62,16 +62,17 @@ class JsonFuzzTest extends PageScene {
     void matchesTheReferenceOrRefusesDamagedJson() {
         int accepted = 0;
         for (int round = 0; round < ROUNDS; round++) {
-            String json = damage(new Json().put("a", text()).put("b", text()).toString());
+            String json =
+                    damage(new PageJson().put("a", text()).put("b", text()).toString());
             try {
-                assertThat(FlatJson.parse(json)).as(json).isEqualTo(reference(json));
+                assertThat(PageJson.parse(json)).as(json).isEqualTo(reference(json));
                 accepted++;
             } catch (IllegalArgumentException refused) {
                 assertThat(refused).as(json).hasMessageStartingWith("the body must be a JSON object");
             }
         }
         assertThat(accepted).isBetween(ROUNDS / 50, ROUNDS - ROUNDS / 50);
-        assertThatIllegalArgumentException().isThrownBy(() -> FlatJson.parse("{\"a\":".repeat(100_000)));
+        assertThatIllegalArgumentException().isThrownBy(() -> PageJson.parse("{\"a\":".repeat(100_000)));
     }
 
     @Test

@@ -26,7 +26,7 @@ class LookupsTest extends PageScene {
         PageReply reply = await(get(READER.csrf("X-CSRF", "\"<b>"), null, Map.of("Accept", "text/html")));
 
         assertThat(reply.body())
-                .contains("\\u003c/script\\u003e\\u003cimg\\u003e{{script}}", "X-CSRF", "\\u0022\\u003cb\\u003e")
+                .contains("\\u003c\\/script\\u003e\\u003cimg\\u003e{{script}}", "X-CSRF", "\\\"\\u003cb\\u003e")
                 .doesNotContain("innerHTML");
         assertThat(reply.headers().get("Content-Security-Policy"))
                 .contains("default-src 'none'", "script-src 'sha256-", "frame-ancestors 'none'")

@@ -210,14 +210,14 @@ class PageRevocationTest extends PageScene {
             strings = {"", "[]", "{", "{\"a\":1}", "{\"a\":\"\\u12\"}", "{\"a\":\"\\x\"}", "{\"a\":\"b\",}", "{}x"})
     @DisplayName("needs a JSON object of strings")
     void needsAJsonObjectOfStrings(String text) {
-        assertThatIllegalArgumentException().isThrownBy(() -> FlatJson.parse(text));
+        assertThatIllegalArgumentException().isThrownBy(() -> PageJson.parse(text));
         assertRefused(post(OPERATOR, text, JSON), 400);
     }
 
     @Test
     @DisplayName("reads escapes, and needs a reason, a valid token and distinct keys")
     void needsAReasonAValidTokenAndDistinctKeys() {
-        assertThat(FlatJson.parse(" { \"a\" : \"\\u00e4\\\"\\\\\\/\\n\" ,\n\"b\":\"\" } "))
+        assertThat(PageJson.parse(" { \"a\" : \"\\u00e4\\\"\\\\\\/\\n\" ,\n\"b\":\"\" } "))
                 .isEqualTo(Map.of("a", "ä\"\\/\n", "b", ""));
         assertRefused(post(OPERATOR, body.replace("the job hangs", " "), JSON), 400);
         assertRefused(post(OPERATOR, body.replace("reason", "other"), JSON), 400);
