@@ -37,7 +37,7 @@ import reactor.core.publisher.Mono;
 /**
  * The faults that both inbox consumers of docs/one-database.md survive, on a real broker and PostgreSQL. To run
  * {@link KafkaInboxTest} and {@link RabbitInboxTest}, set {@code REACTIVELOCK_KAFKA_EXECUTABLE} and
- * {@code REACTIVELOCK_RABBITMQ_EXECUTABLE} to the paths that {@code .ci/kafka} and {@code .ci/rabbitmq} print.
+ * {@code REACTIVELOCK_RABBITMQ_EXECUTABLE} to the paths that {@code .ci/fetch kafka rabbitmq} prints.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class InboxContract {
