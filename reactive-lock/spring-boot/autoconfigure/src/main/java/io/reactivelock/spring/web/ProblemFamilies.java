@@ -5,6 +5,7 @@ import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.internal.http.GuardProblems;
 import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.shared.internal.StaleEntityException;
 import io.reactivelock.spring.UnfencedWriteException;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;
@@ -17,6 +18,14 @@ final class ProblemFamilies {
     @Bean
     ProblemFamily acquireProblems() {
         return LockProblem::ofLock;
+    }
+
+    /** Searches the causes, because the framework's own exception wraps the library's. */
+    @Bean
+    ProblemFamily staleEntityProblems() {
+        return failure -> ProblemFamily.causes(failure).anyMatch(StaleEntityException.class::isInstance)
+                ? StaleEntityException.PROBLEM
+                : null;
     }
 
     @Bean

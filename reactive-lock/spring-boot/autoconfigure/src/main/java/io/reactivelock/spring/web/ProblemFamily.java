@@ -17,10 +17,14 @@ interface ProblemFamily {
     @Nullable
     LockProblem of(Throwable failure);
 
+    /** Returns an exception and its causes. */
+    static Stream<Throwable> causes(Throwable failure) {
+        return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
+    }
+
     /** Also finds a guard's exception in the {@code SQLException} that frameworks have wrapped again. */
     static @Nullable LockProblem find(List<ProblemFamily> families, Throwable failure) {
-        Stream<Throwable> ofJdbc = Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .limit(MAX_CAUSES)
+        Stream<Throwable> ofJdbc = causes(failure)
                 .filter(SQLException.class::isInstance)
                 .flatMap(sql -> Stream.ofNullable(sql.getCause()));
         return Stream.concat(Stream.of(failure), ofJdbc)
