@@ -7,12 +7,12 @@ import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.Connection;
-import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
@@ -44,7 +44,7 @@ public final class PausedHolder {
                 }
             });
             System.out.println("committed");
-        } catch (SQLException e) {
+        } catch (StaleTokenException e) {
             System.out.println("rejected: " + e);
         } finally {
             await(locks.close());
