@@ -36,8 +36,8 @@ final class JobSchedule {
     }
 
     /**
-     * Returns the request for a trigger. The default hold keeps out instances that read no record, such as those of
-     * older releases. It counts from the due time, so that a late run does not block the next period.
+     * Returns the request for a trigger. The default hold keeps out instances that read no record, such as those with
+     * a plain {@code holdAtLeast}. It counts from the due time, so that a late run does not block the next period.
      */
     LockRequest request(long due) {
         if (!ScheduledJob.canRecordPeriods(locks, request)

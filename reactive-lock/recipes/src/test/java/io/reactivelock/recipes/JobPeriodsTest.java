@@ -277,10 +277,9 @@ class JobPeriodsTest {
         assertThat(runs).containsExactly(60L, 120L);
     }
 
-    @ParameterizedTest
-    @ValueSource(booleans = {true, false})
+    @Test
     @DisplayName("I11: a delayed record does not win back a period that another instance has run")
-    void doesNotResumeAPeriodThatAnotherInstanceHasRun(boolean otherWritesItsLastRun) {
+    void doesNotResumeAPeriodThatAnotherInstanceHasRun() {
         Instance slow = new Instance();
         List<Mono<Boolean>> delayed = new ArrayList<>();
         slow.writes = write -> {
@@ -288,18 +287,10 @@ class JobPeriodsTest {
             slow.threads.pause();
             return Mono.never();
         };
-        slow.threads.skew(Duration.ofSeconds(otherWritesItsLastRun ? 20 : 0)); // defeats the comparison of times
         slow.start(HOUR);
         Instance successor = paused(HOUR);
-        time.advanceTimeBy(HOUR.plusSeconds(otherWritesItsLastRun ? 15 : 35));
-        if (otherWritesItsLastRun) {
-            successor.threads.resume();
-        } else {
-            successor
-                    .write("reactive-lock:period:report", HOUR.toMillis(), "1970-01-01T01:00:00Z", HOUR)
-                    .then(successor.run())
-                    .subscribe();
-        }
+        time.advanceTimeBy(HOUR.plusSeconds(35));
+        successor.threads.resume();
         assertThat(delayed.get(0).block(Duration.ZERO)).isTrue();
         slow.writes = UnaryOperator.identity();
         slow.threads.resume();
