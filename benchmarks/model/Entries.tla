@@ -21,7 +21,7 @@ CONSTANTS
   Variant    \* "asBuilt", or the mistake that is made
 
 VARIABLES
-  fence,    \* the committed token, whether a released client has set it, and whether its triggers run
+  fence,    \* the committed token, and whether its triggers run
   advance,  \* the advance that has locked the fence's row. Its steps: none, locked, looked, changed, lookedAgain
   session,  \* of each session. Its steps: idle, open, entered, checked, committed (only a procedure), over
   reader,   \* the highest token whose holder has read the data
@@ -36,14 +36,14 @@ HasSwitch == Admin = "forbidsEnding"
 \* A snapshot is a transaction above READ COMMITTED. MySQL's check is a locking read, which ignores the snapshot.
 Kinds == IF OnPostgres THEN {"transaction", "snapshot", "procedure"} ELSE {"transaction", "procedure"}
 
-NoAdvance == [step |-> "none", token |-> 0, isReleased |-> FALSE]
+NoAdvance == [step |-> "none", token |-> 0]
 Session(step, kind, token, first) ==
   [step |-> step, kind |-> kind, token |-> token, first |-> first, hasEntry |-> FALSE, isSignalled |-> FALSE,
    seesNewTriggers |-> FALSE]
 Over == Session("over", "none", 0, 0)
 
 Init ==
-  /\ fence = [token |-> 1, isReleased |-> FALSE, hasTriggers |-> TRUE]
+  /\ fence = [token |-> 1, hasTriggers |-> TRUE]
   /\ advance = NoAdvance
   /\ session = [s \in Sessions |-> Session("idle", "none", 0, 0)]
   /\ reader = 0
@@ -100,10 +100,6 @@ SkipEntry(s) ==
   /\ Become(s, [session[s] EXCEPT !.step = "checked"])
   /\ UNCHANGED <<fence, advance, reader, faults>>
 
-\* A released advance on MySQL ends no session, so it does not stop the later commits of a procedure. As a
-\* mistake, a statement of this release raises the fence in the same way, and has no such excuse.
-IsOutOfReach(s) == ~OnPostgres /\ fence.isReleased /\ session[s].step = "committed" /\ ~Is("raiseDoesNotExclude")
-
 \* The call before a commit demands the triggers, and checks the token again if they have changed since the entry.
 PassesLastCall(s) ==
   \/ ~session[s].seesNewTriggers \/ Is("triggersUnverified")
@@ -111,7 +107,6 @@ PassesLastCall(s) ==
 
 FaultsOfCommit(s) ==
   IF session[s].token >= fence.token THEN {}
-  ELSE IF IsOutOfReach(s) THEN {"outOfReach"}
   ELSE IF session[s].token < reader THEN {"stale", "missed"}
   ELSE {"stale"}
 
@@ -143,14 +138,13 @@ Read == reader' = fence.token /\ UNCHANGED <<fence, advance, session, faults>>
 Rises == advance.token > fence.token
 Reach(step) == advance' = [advance EXCEPT !.step = step]
 
-\* PostgreSQL's trigger serves clients of every version. On MySQL, only the advance of this version looks for sessions.
-EndsSessions == fence.hasTriggers /\ (OnPostgres \/ ~advance.isReleased) /\ (Rises \/ Is("anyAdvanceEnds"))
+\* The sessions are ended by the fence's trigger on PostgreSQL, and by the advance itself on MySQL.
+EndsSessions == fence.hasTriggers /\ ~Is("raiseDoesNotExclude") /\ (Rises \/ Is("anyAdvanceEnds"))
 
 \* An advance can be late or repeated, so it has any token.
 LockRow ==
   /\ advance = NoAdvance
-  /\ \E token \in 1..MaxToken, isReleased \in IF OnPostgres THEN {FALSE} ELSE BOOLEAN :
-       advance' = [step |-> "locked", token |-> token, isReleased |-> isReleased]
+  /\ \E token \in 1..MaxToken : advance' = [step |-> "locked", token |-> token]
   /\ UNCHANGED <<fence, session, reader, faults>>
 
 \* Signals sessions to end. The wait for them is the time before this step.
@@ -191,7 +185,7 @@ Awaited == IF HasSwitch /\ ~Is("switchSkipsTheWait") THEN Procedures ELSE Signal
 CommitAdvance ==
   /\ advance.step = IF LooksAgain THEN "lookedAgain" ELSE "changed"
   /\ LooksAgain /\ ~Is("noWaitForTheEnd") => Awaited = {}
-  /\ fence' = [fence EXCEPT !.token = advance.token, !.isReleased = advance.isReleased]
+  /\ fence' = [fence EXCEPT !.token = advance.token]
   /\ advance' = NoAdvance
   /\ UNCHANGED <<session, reader, faults>>
 
@@ -226,6 +220,4 @@ SwitchIsObeyed == HasSwitch => Signalled = {}
 \* Without the switch, a paused holder does not block the next holder's advance (E13).
 AdvanceEnds == (Rises /\ EndsSessions) ~> (advance = NoAdvance)
 
-\* The two rules on commits need no exception. MySQL breaks this rule as built.
-ProceduresAreInReach == "outOfReach" \notin faults
 ===============================================================================

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -98,14 +97,6 @@ class EntriesTest {
         Tlc.Report report = check(database, mistake, "AdvanceEnds", LIVENESS);
 
         assertThat(report.output()).contains("Temporal properties were violated.");
-    }
-
-    @Test
-    @Tag("nightly")
-    void aReleasedAdvanceOnMySqlDoesNotStopAProcedure() throws Exception {
-        Tlc.Report report = check("mysql", AS_BUILT, "reach", "INVARIANT ProceduresAreInReach");
-
-        assertThat(report.broken()).as(report.output()).contains("ProceduresAreInReach");
     }
 
     private static Tlc.Report check(String database, String variant, String subject, String rules, String... options)

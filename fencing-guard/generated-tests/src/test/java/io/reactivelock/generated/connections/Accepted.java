@@ -65,8 +65,8 @@ enum Accepted {
     HIDDEN_PROCEDURE(
             Effect.WARNED,
             "On MySQL and MariaDB, a procedure or script in auto-commit runs inside one of the guard's transactions"
-                    + " in a cluster, behind a proxy, with a driver that can change its session, with the triggers of"
-                    + " an older release, and directly after a `SET TRANSACTION`. The guard logs a warning. A"
+                    + " in a cluster, behind a proxy, with a driver that can change its session, and directly"
+                    + " after a `SET TRANSACTION`. The guard logs a warning. A"
                     + " rollback or failure in it can then undo writes that auto-commit would keep, its `SET"
                     + " TRANSACTION` fails, and a failed batch reports an unknown outcome in place of counts.",
             "A named lock cannot keep the next holder out there, so the check needs a transaction."),

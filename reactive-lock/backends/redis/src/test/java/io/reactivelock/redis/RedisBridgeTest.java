@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
-/** A backend with a legacy key prefix. RedisRollingUpgradeTest in reactive-lock/integration-tests/upgrades adds a real old client. */
+/** A backend with a legacy key prefix. */
 @Tag("full")
 class RedisBridgeTest {
     @RegisterExtension
