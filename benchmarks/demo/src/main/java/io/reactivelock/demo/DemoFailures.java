@@ -31,7 +31,8 @@ final class DemoFailures {
                 || failure instanceof StaleTokenException
                 || failure instanceof R2dbcTransientException
                 || failure instanceof R2dbcNonTransientResourceException
-                || (failure instanceof FencingGuardException guard && guard.isTransient());
+                || (failure instanceof FencingGuardException guard
+                        && guard.kind() != FencingGuardException.Kind.PERMANENT);
     }
 
     /** Returns whether a server or an option caused the failure, rather than a bug in the demo. */

@@ -5,36 +5,29 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A failure of the guard that says nothing about the token. {@link #isTransient()} tells whether a retry may succeed,
- * and {@link #isOutcomeUnknown()} tells whether the failed call may have taken effect.
+ * A failure of the guard that says nothing about the token. {@link #isTransient()} tells whether a retry is safe and
+ * may succeed, and {@link #isOutcomeUnknown()} tells whether the failed write may have taken effect.
  */
 public final class FencingGuardException extends FencingException {
     private static final long serialVersionUID = 1L;
 
-    /** Long enough to identify a statement, and short enough for a message that is logged several times. */
     private final Kind kind;
-
     private final boolean stillRunning;
 
     /** The kind of a failure, which decides whether a retry is useful and safe. */
     public enum Kind {
         /** The call had no effect, and fails until the cause is fixed. Examples: a missing table, a misplaced check. */
-        PERMANENT(false, false),
-        /** The call had no effect, and a retry may succeed. Examples: a deadlock, a lock timeout, no connection. */
-        TRANSIENT(true, false),
+        PERMANENT,
+        /**
+         * The call has written no data, and a retry may succeed. Examples: a deadlock, a lock timeout, no connection.
+         * An advance without a reply is transient too: it may have raised the fence, but it is safe to repeat.
+         */
+        TRANSIENT,
         /**
          * The call may have taken effect: the reply to the commit was lost, or no standby confirmed the commit. A retry
          * may succeed, but the write must be idempotent, as with {@code writeOnce}.
          */
-        UNKNOWN(true, true);
-
-        private final boolean transientFailure;
-        private final boolean outcomeUnknown;
-
-        Kind(boolean transientFailure, boolean outcomeUnknown) {
-            this.transientFailure = transientFailure;
-            this.outcomeUnknown = outcomeUnknown;
-        }
+        UNKNOWN
     }
 
     /**
@@ -81,14 +74,14 @@ public final class FencingGuardException extends FencingException {
         return kind;
     }
 
-    /** {@return whether the same call may succeed later} */
+    /** {@return whether the same call is safe to repeat and may succeed, which is false for an unknown outcome} */
     public boolean isTransient() {
-        return kind.transientFailure;
+        return kind == Kind.TRANSIENT;
     }
 
     /** {@return whether the call may have taken effect despite the failure} */
     public boolean isOutcomeUnknown() {
-        return kind.outcomeUnknown;
+        return kind == Kind.UNKNOWN;
     }
 
     /**

@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class FencingGuardExceptionTest {
     @ParameterizedTest
-    @CsvSource({"PERMANENT, false, false", "TRANSIENT, true, false", "UNKNOWN, true, true"})
+    @CsvSource({"PERMANENT, false, false", "TRANSIENT, true, false", "UNKNOWN, false, true"})
     void kindTellsWhetherARetryIsUsefulAndSafe(Kind kind, boolean isTransient, boolean isUnknown) { // E9
         FencingGuardException failure = new FencingGuardException(kind, "test", null);
 

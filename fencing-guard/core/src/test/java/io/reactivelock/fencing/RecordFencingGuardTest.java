@@ -108,11 +108,15 @@ class RecordFencingGuardTest {
     void driverErrorIsTranslatedAndOtherErrorsPass() { // E9
         guard.network = write -> Mono.error(new IOException("no reply"));
         assertFails(guard.write("a", token(5)), Kind.UNKNOWN, "write of 'a' failed: no reply");
+        assertFails(
+                guard.advance("a", token(5)),
+                Kind.TRANSIENT,
+                "an advance is unconfirmed, and is safe to retry (advance of 'a' failed: no reply)");
 
         RuntimeException usersError = new IllegalStateException("bad document");
         guard.network = write -> Mono.error(usersError);
         assertThatThrownBy(() -> await(guard.write("a", token(5)))).isSameAs(usersError);
-        assertThat(events).containsExactly("failed UNKNOWN");
+        assertThat(events).containsExactly("failed UNKNOWN", "failed TRANSIENT");
     }
 
     @Test

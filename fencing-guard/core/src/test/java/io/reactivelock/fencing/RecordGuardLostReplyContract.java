@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
@@ -56,39 +57,46 @@ public interface RecordGuardLostReplyContract {
             return new Trial<>(increment(resource, token), outcome -> {
                 long count = count(resource).blockOptional(PATIENCE).orElse(0L);
                 assertThat(count).as("the number of effects").isLessThanOrEqualTo(1);
-                assertTruthful(outcome, count == 1);
+                assertTruthful(outcome, count == 1, FencingGuardException::isOutcomeUnknown);
             });
         });
     }
 
     @Test
-    @DisplayName("A12: an advance with a lost reply succeeds or has an unknown outcome, if it raised the fence")
+    @DisplayName("A12: an advance with a lost reply succeeds or is reported as unconfirmed, if it raised the fence")
     default void reportsTheEffectOfAnAdvance() {
-        raiseFences(resource -> guard().advance(resource, token(8)));
+        raiseFences(resource -> guard().advance(resource, token(8)), failure -> {
+            assertThat(failure.isOutcomeUnknown()).isFalse();
+            return failure.isTransient() && String.valueOf(failure.getMessage()).contains("unconfirmed");
+        });
     }
 
     @Test
     @DisplayName("A12, O4: fenceOff with a lost reply succeeds or has an unknown outcome, if it raised the fence")
     default void reportsTheEffectOfFenceOff() {
-        raiseFences(resource -> guard().fenceOff(resource, 8)
-                .doOnNext(found -> assertThat(found).isTrue())
-                .then());
+        raiseFences(
+                resource -> guard().fenceOff(resource, 8)
+                        .doOnNext(found -> assertThat(found).isTrue())
+                        .then(),
+                FencingGuardException::isOutcomeUnknown);
     }
 
-    private void raiseFences(Function<String, Mono<Void>> raiseToEight) {
+    private void raiseFences(
+            Function<String, Mono<Void>> raiseToEight, Predicate<FencingGuardException> mayHaveEffect) {
         new LostReplies(proxy(), refusals()).run(() -> {
             String resource = newResource();
             advance(guard(), resource, token(7));
             return new Trial<>(raiseToEight.apply(resource), outcome -> {
                 FencingToken fence =
                         untilAnswered(direct().highestToken(resource)).block(PATIENCE);
-                assertTruthful(outcome, Objects.requireNonNull(fence).value() == 8);
+                assertTruthful(outcome, Objects.requireNonNull(fence).value() == 8, mayHaveEffect);
             });
         });
     }
 
-    private static void assertTruthful(Signal<Void> outcome, boolean hadEffect) {
-        if (!(outcome.getThrowable() instanceof FencingGuardException failure && failure.isOutcomeUnknown())) {
+    private static void assertTruthful(
+            Signal<Void> outcome, boolean hadEffect, Predicate<FencingGuardException> mayHaveEffect) {
+        if (!(outcome.getThrowable() instanceof FencingGuardException failure && mayHaveEffect.test(failure))) {
             assertThat(hadEffect).as("the call had an effect").isEqualTo(outcome.isOnComplete());
         }
     }

@@ -188,7 +188,7 @@ class VertxFencingGuardTest {
     @Test
     void aLateReplyDoesNotReachTheNextQuery() { // G7
         proxy.holdReplies();
-        assertKind(failure(hasty.advance(resource, token)), Kind.UNKNOWN);
+        assertKind(failure(hasty.advance(resource, token)), Kind.TRANSIENT);
         proxy.releaseReplies();
 
         assertThat(await(only.query("SELECT 42::bigint").execute())

@@ -183,9 +183,7 @@ final class ResultPreserver {
     }
 
     private static boolean hasRolledBack(Exception error) {
-        return error instanceof FencingGuardException rejection
-                && rejection.isTransient()
-                && !rejection.isOutcomeUnknown();
+        return error instanceof FencingGuardException rejection && rejection.isTransient();
     }
 
     /** Keeps the driver's error, by which a framework recognises a deadlock, and marks each statement as failed. */

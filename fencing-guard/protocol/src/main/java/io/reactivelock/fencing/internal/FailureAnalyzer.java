@@ -75,7 +75,8 @@ final class FailureAnalyzer {
         return error == transaction.rollbackCause()
                 || monitored.isUnusable()
                 || error instanceof StaleTokenException
-                || (error instanceof FencingGuardException guardError && !guardError.isTransient());
+                || (error instanceof FencingGuardException guardError
+                        && guardError.kind() == FencingGuardException.Kind.PERMANENT);
     }
 
     /** Returns whether a commit that failed with this error may still have succeeded on the server. */

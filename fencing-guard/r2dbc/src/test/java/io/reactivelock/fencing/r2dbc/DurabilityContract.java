@@ -40,11 +40,12 @@ public abstract class DurabilityContract extends GuardContract<Database> {
 
     @Test
     void reportsAnInterruptedWaitForAStandbyAsUnknown() { // E10
+        Function<GuardSubject, Mono<?>> advance = it -> it.advance(resource, second);
         List<Function<GuardSubject, Mono<?>>> calls = List.of(
                 it -> it.write(resource, first, this::insert),
                 it -> it.writeOnce(resource, first, "pay", this::insert),
                 it -> it.update(resource, first, "INSERT INTO log (resource) VALUES ($1)", resource),
-                it -> it.advance(resource, second));
+                advance);
         await(opened(waiting, Map.of()).advance(resource, first));
         GuardSubject subject = opened(waiting, Map.of("synchronous_commit", "on"));
 
@@ -56,7 +57,7 @@ public abstract class DurabilityContract extends GuardContract<Database> {
                 waiting.number("SELECT " + end + "(" + session + ")::int::bigint");
                 cancelRepeats(commit, session);
 
-                assertFails(commit, Kind.UNKNOWN);
+                assertFails(commit, call.equals(advance) ? Kind.TRANSIENT : Kind.UNKNOWN);
                 if (end.startsWith("pg_cancel")) {
                     // A cancel leaves the connection usable.
                     await(subject.write(resource, first, it -> it.run("SET LOCAL synchronous_commit = local"))

@@ -47,10 +47,10 @@ public abstract class FailoverContract extends GuardContract<Database> {
         try (PostgresCopy standby = following()) {
             synchronous();
             await(guard.advance(resource, second));
-            // An advance that the standby does not confirm has an unknown outcome.
+            // An advance that the standby does not confirm fails.
             proxy.swallowReplies();
             GuardSubject hasty = guard.with(SHORT_WAIT.replyTimeout(Duration.ofSeconds(2)));
-            assertFails(hasty.advance(resource, token(35)), Kind.UNKNOWN);
+            assertFails(hasty.advance(resource, token(35)), Kind.TRANSIENT, "unconfirmed");
 
             GuardSubject after = failOverTo(standby);
 

@@ -101,7 +101,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
     }
 
     @Test
-    void reportsASilentAdvanceAsUnknownAndAcceptsItsRepeat() { // E3, E9, E13
+    void reportsASilentAdvanceAsTransientAndAcceptsItsRepeat() { // E3, E9, E13
         GuardSubject hasty = guard.with(HASTY);
         FencingToken next = second;
         await(guard.with(HASTY.replyTimeout(PATIENCE)).advance(resource, first));
@@ -110,12 +110,12 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
         proxy.refuse(); // a login whose reply is swallowed would keep its place in the pool after the healing
 
         Throwable silence = failure(hasty.advance(resource, next));
+        assertKind(silence, Kind.TRANSIENT);
         // The same short timeout limits the wait for the pool, which a slow machine can reach before anything is sent.
         if (String.valueOf(silence.getMessage()).contains("no connection within")) {
-            assertKind(silence, Kind.TRANSIENT);
             assertThat(database.highest(resource)).isEqualTo(first.value());
         } else {
-            assertKind(silence, Kind.UNKNOWN);
+            assertThat(silence).hasMessageContaining("unconfirmed");
         }
         proxy.heal();
 
@@ -156,7 +156,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
                     .expectErrorSatisfies(e -> assertThat(e)
                             .isInstanceOfSatisfying(
                                     FencingGuardException.class,
-                                    failed -> assertThat(failed.isTransient()).isTrue()))
+                                    failed -> assertThat(failed.kind()).isIn(Kind.TRANSIENT, Kind.UNKNOWN)))
                     .verify(PATIENCE);
         }
         await(direct.advance(resource, Database.token(60)));
@@ -290,7 +290,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
             database.await("SELECT count(*) " + repeat, 1);
             database.execute("SELECT pg_cancel_backend(pid) " + repeat);
 
-            assertFails(advance, Kind.UNKNOWN);
+            assertFails(advance, Kind.TRANSIENT, "unconfirmed");
 
             await(holding.rollback());
             await(guard.advance(resource, second));
@@ -429,7 +429,7 @@ public abstract class FaultsContract<D extends GuardDatabase> extends GuardContr
                     .execute("CREATE TRIGGER failing BEFORE UPDATE ON fencing_guard FOR EACH ROW"
                             + " SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = " + number);
 
-            assertFails(starved.advance(resource, second), Kind.UNKNOWN, "out of memory or space");
+            assertFails(starved.advance(resource, second), Kind.TRANSIENT, "out of memory or space");
             assertThat(sessionOf(starved)).isNotEqualTo(session);
             assertFails(starved.write(resource, first, this::insert), Kind.TRANSIENT, "out of memory or space");
         }

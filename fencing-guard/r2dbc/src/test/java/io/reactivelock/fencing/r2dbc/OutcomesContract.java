@@ -49,12 +49,15 @@ public abstract class OutcomesContract<D extends GuardDatabase> extends GuardCon
                 boolean isUnknown = outcome.getThrowable() instanceof FencingGuardException e && e.isOutcomeUnknown();
                 long effect = outcome.isOnError() ? 0 : 1;
                 assertThat(written() - before).isBetween(effect, isUnknown ? 1 : effect);
+                if (outcome.getThrowable() instanceof FencingGuardException e && e.isTransient()) {
+                    assertThat(written()).as("a retry would write twice").isEqualTo(before);
+                }
             });
         });
     }
 
     @Test
-    void aLostReplyToAnAdvanceIsNeverReportedAsNoEffect() { // A12
+    void aLostReplyToAnAdvanceIsTransient() { // A12, E9
         TcpProxy proxy = proxy();
         GuardSubject far = behind(proxy, 2);
         new LostReplies(proxy, List.of()).run(() -> {
@@ -62,7 +65,8 @@ public abstract class OutcomesContract<D extends GuardDatabase> extends GuardCon
             await(far.advance(name, first).retryWhen(UNTIL_BACK));
             return new Trial<>(far.advance(name, second), outcome -> {
                 if (database.highest(name) == second.value() && outcome.isOnError()) {
-                    assertKind(outcome.getThrowable(), Kind.UNKNOWN);
+                    assertKind(outcome.getThrowable(), Kind.TRANSIENT);
+                    assertThat(outcome.getThrowable()).hasMessageContaining("unconfirmed");
                 } else {
                     assertThat(database.highest(name)).isEqualTo((outcome.isOnError() ? first : second).value());
                 }
@@ -95,7 +99,8 @@ public abstract class OutcomesContract<D extends GuardDatabase> extends GuardCon
                     .map(call -> insertBy(hasty, call))
                     .concatWithValues(hasty.advance(resource, first));
             assertThat(await(calls.flatMap(Mono::materialize).collectList()))
-                    .allMatch(end -> end.getThrowable() instanceof FencingGuardException e && e.isTransient());
+                    .allMatch(
+                            end -> end.getThrowable() instanceof FencingGuardException e && e.kind() != Kind.PERMANENT);
             database.await(countBlocked(), 0);
         }
 

@@ -87,8 +87,14 @@ class RedisGuardReplayTest {
     }
 
     @Test
-    void reportsAnOvertakenAdvanceAsUnknown() {
-        assertUnknown(loseReply(guard.advance(key, token(4)), fence, this::overtake, Cut.FIN));
+    void reportsAnOvertakenAdvanceAsUnconfirmed() {
+        Mono<?> advance = loseReply(guard.advance(key, token(4)), fence, this::overtake, Cut.FIN);
+
+        assertThatThrownBy(() -> advance.block(PATIENCE))
+                .isInstanceOfSatisfying(
+                        FencingGuardException.class,
+                        e -> assertThat(e.isTransient()).isTrue())
+                .hasMessageContaining("unconfirmed");
     }
 
     @Test

@@ -44,6 +44,7 @@ public record FirstReplyWait(
 
     public static boolean mayPass(Throwable failure) {
         return (failure instanceof LockBackendException store && store.isTransient())
-                || (failure instanceof FencingGuardException guard && guard.isTransient());
+                || (failure instanceof FencingGuardException guard
+                        && guard.kind() != FencingGuardException.Kind.PERMANENT);
     }
 }

@@ -132,7 +132,7 @@ final class Exchange {
         IdempotentResponse answer = outcome.future().result();
         // PostgreSQL commits nothing after a failed statement, which the work has turned into this response
         if (error instanceof FencingGuardException failure
-                && !failure.isTransient()
+                && failure.kind() == FencingGuardException.Kind.PERMANENT
                 && answer != null
                 && answer.response().status() >= 400) {
             return Future.succeededFuture(Attempt.afterRollback(List.of(), answer.response()));

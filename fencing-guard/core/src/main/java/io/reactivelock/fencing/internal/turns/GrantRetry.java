@@ -1,7 +1,6 @@
 package io.reactivelock.fencing.internal.turns;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.shared.internal.RefusedGrantException;
@@ -49,16 +48,9 @@ public final class GrantRetry {
      * @return the error with which the work under the lock must fail
      */
     public Throwable advanceFailed(Throwable error) {
-        if (error instanceof FencingGuardException unconfirmed && unconfirmed.isOutcomeUnknown()) {
-            // Callers search the causes for an unknown outcome, so the original error must not be among them.
-            return new FencingGuardException(
-                    FencingGuardException.Kind.TRANSIENT,
-                    "the work under lock '" + FencingGuardException.excerpt(request.name())
-                            + "' did not start, and is safe to retry; only its advance is unconfirmed ("
-                            + unconfirmed.getMessage() + ")",
-                    unconfirmed.getCause());
-        }
-        return error instanceof StaleTokenException stale ? new AdvanceRefused(stale) : error;
+        return error instanceof StaleTokenException stale
+                ? new AdvanceRefused(stale)
+                : FailedAdvance.asRepeatable(error);
     }
 
     /**

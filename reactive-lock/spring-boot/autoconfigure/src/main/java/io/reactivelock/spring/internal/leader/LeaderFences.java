@@ -127,7 +127,8 @@ interface LeaderFences {
 
         @Override
         public boolean isPermanentFailure(Throwable failure) {
-            return causes(failure, FencingGuardException.class).anyMatch(cause -> !cause.isTransient());
+            return causes(failure, FencingGuardException.class)
+                    .anyMatch(cause -> cause.kind() == FencingGuardException.Kind.PERMANENT);
         }
 
         private static <T> Stream<T> causes(Throwable failure, Class<T> type) {
