@@ -14,7 +14,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Locale;
 import java.util.Objects;
-import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import javax.sql.DataSource;
@@ -30,7 +29,7 @@ final class LazyDatabase {
 
     private final DataSource source;
     private final FencingGuardOptions options;
-    private final Executor borrowExecutor = JdbcPool.newBorrowExecutor();
+    private final BorrowQueue borrowQueue = new BorrowQueue();
     private final AtomicReference<@Nullable FencedDatabase> found = new AtomicReference<>();
 
     /**
@@ -42,7 +41,7 @@ final class LazyDatabase {
     LazyDatabase(DataSource source, FencingGuardOptions options) {
         this.source = source;
         this.options = options;
-        this.postgres = new FencedDatabase(new JdbcPool(source, false, options, borrowExecutor));
+        this.postgres = new FencedDatabase(new JdbcPool(source, false, options, borrowQueue));
     }
 
     DataSource source() {
@@ -97,7 +96,7 @@ final class LazyDatabase {
     /** Records the product, and returns its database. If several threads detect it at once, the first one wins. */
     FencedDatabase select(boolean isMySql) {
         FencedDatabase created =
-                isMySql ? new FencedDatabase(new JdbcPool(source, true, options, borrowExecutor)) : postgres;
+                isMySql ? new FencedDatabase(new JdbcPool(source, true, options, borrowQueue)) : postgres;
         FencedDatabase earlier = found.compareAndExchange(null, created);
         return earlier == null ? created : earlier;
     }
@@ -118,7 +117,8 @@ final class LazyDatabase {
      */
     Mono<FencedDatabase> find() {
         return Mono.fromSupplier(found::get)
-                .switchIfEmpty(JdbcCalls.on(borrowExecutor, () -> {
+                .switchIfEmpty(borrowQueue
+                        .run(() -> {
                             try (Connection connection = postgres.pool().checkOut(source::getConnection)) {
                                 return of(connection);
                             }

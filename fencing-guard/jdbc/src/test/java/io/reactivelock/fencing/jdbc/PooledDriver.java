@@ -57,7 +57,7 @@ enum PooledDriver {
 
     /** Returns the guard's view of a pool. */
     JdbcPool sessions(PoolOfOne pool) {
-        return new JdbcPool(pool.source(), this != POSTGRESQL, FencingGuardOptions.defaults(), JdbcCalls.EXECUTOR);
+        return new JdbcPool(pool.source(), this != POSTGRESQL, FencingGuardOptions.defaults(), new BorrowQueue());
     }
 
     /** Names the server as often as the URL has hosts. */

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.r2dbc;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException;
@@ -10,9 +11,11 @@ import io.reactivelock.testservers.LostReplies.Trial;
 import io.reactivelock.testservers.MySqlServer;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpProxy;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -72,6 +75,32 @@ public abstract class OutcomesContract<D extends GuardDatabase> extends GuardCon
                 }
             });
         });
+    }
+
+    @Test
+    void aCallThatEndsWhileItWaitsForAConnectionIsForgotten() { // G7
+        GuardSubject single = single(database);
+        await(single.advance(resource, first));
+        GuardSession busy = Objects.requireNonNull(await(single.borrow()));
+
+        WeakReference<?> argument =
+                argumentOfAFailedWrite(single.with(SHORT_WAIT.replyTimeout(Duration.ofMillis(100))));
+
+        waitUntil("the call's argument is collected", () -> {
+            System.gc();
+            return argument.refersTo(null);
+        });
+        await(busy.close());
+        await(insertBy(single, "write"));
+        assertThat(written()).isOne();
+    }
+
+    private WeakReference<?> argumentOfAFailedWrite(GuardSubject subject) {
+        byte[] body = new byte[10_000];
+        Mono<Integer> write =
+                subject.write(resource, first, session -> insert(session).thenReturn(body.length));
+        assertFails(write, Kind.TRANSIENT, "no connection within");
+        return new WeakReference<>(body);
     }
 
     private Mono<Void> insertBy(GuardSubject subject, String call) {

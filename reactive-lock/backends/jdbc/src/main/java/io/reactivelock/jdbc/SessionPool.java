@@ -7,6 +7,7 @@ import io.r2dbc.spi.ConnectionMetadata;
 import io.r2dbc.spi.Statement;
 import io.r2dbc.spi.ValidationDepth;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.sql.internal.drivers.PoolRequest;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import reactor.core.publisher.Mono;
@@ -16,7 +17,7 @@ import reactor.pool.PoolShutdownException;
 import reactor.pool.PooledRef;
 
 /** The sessions for a backend's calls. They stay open between calls, so the application cannot use them up. */
-final class SessionPool implements ConnectionFactory, Wrapped<ConnectionFactory> {
+final class SessionPool implements PoolRequest.Pool, Wrapped<ConnectionFactory> {
     static final int MOST = 64;
 
     private static final int BESIDE_POOL = 4;

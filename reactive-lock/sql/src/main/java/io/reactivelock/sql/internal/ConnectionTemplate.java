@@ -5,6 +5,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.reactivestreams.Subscriber;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
 import reactor.util.Logger;
@@ -18,8 +19,8 @@ import reactor.util.context.ContextView;
  * thread-safe, and the work starts on the thread that delivers the connection. (G7)
  *
  * <p>{@code Mono.usingWhen} leaks a connection when a cancellation races with its arrival, as does every operator that
- * may drop a value. This class therefore cancels neither the pool's request nor the work. A connection that arrives
- * after a cancellation or a timeout is released unused. Running work sees a cancellation through its {@link Borrowed},
+ * may drop a value. This class therefore cancels neither the pool's request nor the work. After a cancellation or a
+ * timeout, it abandons its {@link ConnectionRequest}. Running work sees a cancellation through its {@link Borrowed},
  * and stops at a safe point.
  *
  * @see <a href="https://github.com/r2dbc/r2dbc-pool/issues/198">A report of such a leak with r2dbc-pool</a>
@@ -115,11 +116,12 @@ public class ConnectionTemplate<B extends Borrowed> {
     }
 
     /** One subscription. The event that moves the state to {@code ENDED} decides the outcome. */
-    private final class Checkout<T> extends ReplyTimeouts.Wait {
+    private final class Checkout<T> extends ReplyTimeouts.Wait implements ConnectionRequest.Waiter<B> {
         private final Function<B, Mono<T>> work;
         private final @Nullable Function<B, Mono<Void>> abort;
         private final MonoSink<T> sink;
         private final Context context;
+        private final ConnectionRequest<B> request;
         private final AtomicReference<State> state = new AtomicReference<>(State.WAITING);
 
         /** The timeout of the work. The checkout itself is the timeout of the wait for a connection. */
@@ -142,6 +144,7 @@ public class ConnectionTemplate<B extends Borrowed> {
             this.abort = abort;
             this.sink = sink;
             this.context = Context.of(sink.contextView());
+            this.request = new ConnectionRequest<>(this, context);
         }
 
         void start() {
@@ -152,7 +155,7 @@ public class ConnectionTemplate<B extends Borrowed> {
 
         private void requestConnection() {
             if (state.get() == State.WAITING) {
-                acquire.subscribe(this::onAcquired, this::onAcquireError, this::requireConnection, exempt(context));
+                acquire.subscribe((Subscriber<B>) request); // this overload applies Reactor's hooks
             }
         }
 
@@ -160,7 +163,8 @@ public class ConnectionTemplate<B extends Borrowed> {
          * Retries if the pool has found a dead connection. After a server restart all idle connections are dead, and
          * r2dbc-pool 1.0.2 by default gives up at the second one. (A13)
          */
-        private void onAcquireError(Throwable error) {
+        @Override
+        public void onAcquireError(Throwable error) {
             if (isDeadConnection(error) && deadConnections++ < MAX_DEAD_CONNECTIONS) {
                 requestConnection();
             } else {
@@ -168,7 +172,8 @@ public class ConnectionTemplate<B extends Borrowed> {
             }
         }
 
-        private void onAcquired(B connection) {
+        @Override
+        public void onAcquired(B connection) {
             borrowed = connection;
             if (!state.compareAndSet(State.WAITING, State.WORKING)) {
                 connection.release(context, () -> {});
@@ -188,19 +193,15 @@ public class ConnectionTemplate<B extends Borrowed> {
 
         private void failWithoutConnection(@Nullable Throwable cause) {
             if (end(State.WAITING)) {
+                request.abandon();
                 sink.error(new NoConnectionException(cause));
             }
         }
 
-        private void requireConnection() {
-            if (borrowed == null) {
-                failWithoutConnection(
-                        new IllegalStateException("the ConnectionFactory completed without a connection"));
-            }
-        }
-
         private void cancel() {
-            end(State.WAITING);
+            if (end(State.WAITING)) {
+                request.abandon();
+            }
             B connection = borrowed;
             if (connection != null) {
                 connection.cancel();

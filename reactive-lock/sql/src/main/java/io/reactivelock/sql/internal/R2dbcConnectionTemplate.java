@@ -2,6 +2,7 @@ package io.reactivelock.sql.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.sql.internal.drivers.PoolRequest;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
@@ -21,9 +22,7 @@ final class R2dbcConnectionTemplate extends ConnectionTemplate<BorrowedConnectio
      */
     R2dbcConnectionTemplate(ConnectionFactory pool, ReplyTimeouts acquireTimeouts, ReplyTimeouts closeTimeouts) {
         super(
-                // Mono.from cancels a Flux after one value, and r2dbc-pool 1.0.2 then takes the connection back.
-                Mono.<Connection>defer(() -> Mono.fromDirect(pool.create()))
-                        .map(connection -> new BorrowedConnection(connection, closeTimeouts)),
+                PoolRequest.to(pool).map(connection -> new BorrowedConnection(connection, closeTimeouts)),
                 acquireTimeouts);
         this.closeTimeouts = closeTimeouts;
     }

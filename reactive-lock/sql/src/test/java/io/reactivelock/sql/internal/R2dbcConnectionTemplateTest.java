@@ -8,6 +8,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.Wrapped;
 import io.reactivelock.ChangesJvm;
+import io.reactivelock.sql.internal.drivers.PoolRequest;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.List;
@@ -22,6 +23,7 @@ import reactor.core.publisher.Hooks;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.test.StepVerifier;
+import reactor.test.publisher.TestPublisher;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @ChangesJvm("replaces Reactor's schedulers")
@@ -77,6 +79,36 @@ class R2dbcConnectionTemplateTest {
 
         assertThat(events).containsExactly("returned", "returned");
         assertThat(timeouts.size()).isZero();
+    }
+
+    @Test
+    @DisplayName("G7: a call leaves its pool's queue after a cancel or a timeout, but never cancels another factory")
+    void leavesOnlyThePoolsQueue() {
+        R2dbcConnectionTemplate onPool = new R2dbcConnectionTemplate(new Pool(grant.asMono()), timeouts, timeouts);
+        onPool.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
+        onPool.withConnection(borrowed -> reply.asMono()).subscribe(events::add, events::add);
+        assertThat(grant.currentSubscriberCount()).isOne();
+
+        time.advanceTimeBy(LIMIT);
+        assertThat(grant.currentSubscriberCount()).isZero();
+        assertThat(events).singleElement().isInstanceOf(NoConnectionException.class);
+
+        template.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
+        assertThat(grant.currentSubscriberCount()).isOne();
+    }
+
+    @Test
+    @DisplayName("G7: a connection that its pool emits in spite of the withdrawal goes back unused")
+    void returnsAConnectionThatOvertakesTheWithdrawal() {
+        TestPublisher<Connection> pool = TestPublisher.createNoncompliant(TestPublisher.Violation.DEFER_CANCELLATION);
+        new R2dbcConnectionTemplate(new Pool(pool.mono()), timeouts, timeouts)
+                .withConnection(borrowed -> Mono.just(events.add("work")))
+                .subscribe()
+                .dispose();
+
+        pool.emit(pooled);
+
+        assertThat(events).containsExactly("returned");
     }
 
     @Test
@@ -248,6 +280,13 @@ class R2dbcConnectionTemplateTest {
         @Override
         protected Mono<Void> interrupt(Connection closed) {
             return Mono.never();
+        }
+    }
+
+    private record Pool(Mono<Connection> create) implements PoolRequest.Pool {
+        @Override
+        public ConnectionFactoryMetadata getMetadata() {
+            return () -> "test";
         }
     }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
+import io.reactivelock.sql.internal.Withdrawal;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,7 +27,7 @@ import reactor.util.context.Context;
  * <pre>
  * the subscriber cancels                the connection
  * ------------------------------------  ------------------------------------------------------------
- * while it waits for the pool           is closed when it arrives
+ * while it waits for the pool           is withdrawn from the pool's queue, or closed when it arrives
  * during the preparation                is closed after the preparation
  * inside onNext or onComplete           stays with the subscriber
  * later, and it was fenced here         is rolled back and closed, if it may be pooled or a framework manages it
@@ -71,6 +72,7 @@ final class ConnectionAcquisition extends Mono<Connection> {
         private final CoreSubscriber<? super Connection> actual;
         private final AtomicReference<State> state = new AtomicReference<>(State.NEW);
         private final Disposable.Swap timer = Disposables.swap();
+        private final Withdrawal withdrawal = new Withdrawal();
         private volatile Subscription source = Operators.emptySubscription();
         private volatile @Nullable Connection acquired;
         private volatile @Nullable FencedR2dbcConnection fenced;
@@ -90,9 +92,17 @@ final class ConnectionAcquisition extends Mono<Connection> {
         @Override
         public void request(long count) {
             if (Operators.validate(count) && state.compareAndSet(State.NEW, State.ACQUIRING)) {
-                timer.update(deadline.subscribe(null, this::onError));
-                request.flatMap(this::prepareIfWanted).subscribe(this);
+                Withdrawal.listen(currentContext(), withdrawal::send); // that of a router in front of this pool
+                timer.update(deadline.subscribe(null, this::onDeadline));
+                request.contextWrite(withdrawal::putInto)
+                        .flatMap(this::prepareIfWanted)
+                        .subscribe(this);
             }
+        }
+
+        private void onDeadline(Throwable timeout) {
+            onError(timeout);
+            withdrawal.send();
         }
 
         private Mono<Connection> prepareIfWanted(Connection connection) {
@@ -149,7 +159,11 @@ final class ConnectionAcquisition extends Mono<Connection> {
         @Override
         public void cancel() {
             timer.dispose();
-            if (state.getAndSet(State.ENDED) != State.DELIVERED || deliveringThread == Thread.currentThread()) {
+            State before = state.getAndSet(State.ENDED);
+            if (before == State.ACQUIRING) {
+                withdrawal.send();
+            }
+            if (before != State.DELIVERED || deliveringThread == Thread.currentThread()) {
                 return;
             }
             FencedR2dbcConnection connection = fenced;

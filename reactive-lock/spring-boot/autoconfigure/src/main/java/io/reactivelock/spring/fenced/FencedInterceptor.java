@@ -4,6 +4,7 @@ import io.r2dbc.spi.Connection;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.internal.pools.Uncancelled;
+import io.reactivelock.sql.internal.Withdrawal;
 import java.lang.reflect.Method;
 import java.util.Map;
 import org.aopalliance.intercept.MethodInterceptor;
@@ -111,7 +112,12 @@ final class FencedInterceptor implements MethodInterceptor {
     record UncancelledBegin(ReactiveTransactionManager manager) implements ReactiveTransactionManager {
         @Override
         public Mono<ReactiveTransaction> getReactiveTransaction(@Nullable TransactionDefinition definition) {
-            return Mono.defer(() -> Uncancelled.orUndo(manager.getReactiveTransaction(definition), manager::rollback));
+            return Mono.defer(() -> {
+                Withdrawal withdrawal = new Withdrawal(); // a call that still waits for its connection leaves the queue
+                Mono<ReactiveTransaction> begin = manager.getReactiveTransaction(definition);
+                return Uncancelled.orUndo(begin.contextWrite(withdrawal::putInto), manager::rollback)
+                        .doOnCancel(withdrawal::send);
+            });
         }
 
         @Override

@@ -1,0 +1,48 @@
+package io.reactivelock.fencing.jdbc;
+
+import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
+import io.reactivelock.sql.internal.Withdrawal;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import reactor.core.Disposable;
+import reactor.core.Disposables;
+import reactor.core.publisher.Mono;
+
+/**
+ * The threads on which one guard waits in {@code getConnection}, and the requests that wait for such a thread. A call
+ * that ends leaves this queue, which a hung database would otherwise fill without limit. Thread-safe. (G7)
+ */
+final class BorrowQueue {
+    static final int THREADS = 16;
+
+    private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
+            THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), JdbcCalls::thread);
+
+    BorrowQueue() {
+        executor.allowCoreThreadTimeOut(true);
+    }
+
+    /** Opens a connection unless the {@link Withdrawal} is sent before a thread is free. */
+    <T> Mono<T> borrow(Call<T> open) {
+        return Mono.deferContextual(context -> submit(open, leave -> Withdrawal.listen(context, leave)));
+    }
+
+    /** Runs a call that closes its own connection, unless the subscriber cancels before a thread is free. */
+    <T> Mono<T> run(Call<T> call) {
+        return Mono.defer(() -> {
+            Disposable.Swap place = Disposables.swap();
+            return submit(call, place::replace).doOnCancel(place::dispose);
+        });
+    }
+
+    private <T> Mono<T> submit(Call<T> call, Consumer<Disposable> queued) {
+        return JdbcCalls.on(
+                task -> {
+                    executor.execute(task);
+                    queued.accept(() -> executor.remove(task));
+                },
+                call);
+    }
+}
