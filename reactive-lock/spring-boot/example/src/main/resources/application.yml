@@ -6,7 +6,6 @@ reactive-lock:
   defaults:
     wait-time: 10s
     max-hold: 5m                           # stops work that hangs
-  fencing.cleanup-age: 30d                 # deletes the fences of old orders once a day
 management.endpoints.web.exposure.include: health,prometheus
 ---
 # Outside production, the application creates its own schema and shows its locks.

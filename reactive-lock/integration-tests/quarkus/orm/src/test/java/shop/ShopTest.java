@@ -70,7 +70,9 @@ class ShopTest {
     @Test
     void answersABusyLockWith503() {
         HttpResponse<String> response = BlockingLockClient.create(locks)
-                .withLock(request("item:" + sku), lease -> send("POST", "/scenarios/impatient/" + sku).join());
+                .withLock(
+                        request("item:" + sku),
+                        lease -> send("POST", "/scenarios/impatient/" + sku).join());
 
         assertThat(response.statusCode()).isEqualTo(503);
         assertThat(response.body()).startsWith("{\"type\":\"urn:reactive-lock:busy\"");
@@ -154,7 +156,9 @@ class ShopTest {
     @Test
     void leavesAHandWrittenLockWithoutAGuardAlone() {
         BlockingLockClient.create(locks)
-                .runWithLock(request("own:" + sku), lease -> QuarkusTransaction.requiringNew().run(() -> write(sku)));
+                .runWithLock(
+                        request("own:" + sku),
+                        lease -> QuarkusTransaction.requiringNew().run(() -> write(sku)));
 
         assertThat(sold(sku)).isEqualTo(1);
     }
@@ -180,11 +184,6 @@ class ShopTest {
     }
 
     @Test
-    void runsTheFenceCleanupAtStartup() {
-        assertThat(awaitSuccess("reactive-lock:fence-cleanup:shop").instance()).startsWith("shop on ");
-    }
-
-    @Test
     void reportsReadinessAndMeters() {
         shop.sell(sku);
 
@@ -192,8 +191,9 @@ class ShopTest {
                 .containsPattern("reactive_lock_acquire_seconds_count.*\"item\"")
                 .contains("fencing_guard_advance_seconds_count");
         await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(send("GET", "/q/health/ready").join().body())
-                        .containsPattern("\"reactiveLock\",\\s*\"status\": \"UP\""));
+                .untilAsserted(
+                        () -> assertThat(send("GET", "/q/health/ready").join().body())
+                                .containsPattern("\"reactiveLock\",\\s*\"status\": \"UP\""));
     }
 
     /** The sale takes its snapshot before the inner transaction commits. */

@@ -71,14 +71,14 @@ class JdbcOnlyTest {
         }
 
         /** Stands for a migration and an earlier run, so it precedes the library's startup. */
-        void migrate(@Observes @Priority(-100) Startup event, DataSource pool, JdbcFencingGuard guard)
-                throws SQLException {
+        void migrate(@Observes @Priority(-100) Startup event, DataSource pool) throws SQLException {
+            JdbcFencingGuard guard = JdbcFencingGuard.create(pool);
             guard.createSchema();
             guard.advance("old", new FencingToken(1, new Holder(1, 1))).block();
             guard.advance("young", new FencingToken(2, new Holder(1, 2))).block();
             try (Connection connection = pool.getConnection();
                     Statement sql = connection.createStatement()) {
-                sql.execute("UPDATE fencing_guard SET advanced_at = now() - interval '2 hours' WHERE resource = 'old'");
+                sql.execute("UPDATE fencing_guard SET advanced_at = now() - interval '2 hours' WHERE token < 2");
                 sql.execute("CREATE TABLE entry (id int)");
             }
         }
@@ -116,7 +116,8 @@ class JdbcOnlyTest {
                 () -> Applications.query(pool, "SELECT set_config('transaction_read_only', 'on', true)"));
 
         assertThatThrownBy(() -> ledger.transaction(6, readOnly)).hasStackTraceContaining("read-only");
-        assertThat(ledger.transaction(6, () -> HeldLock.unfenced(readOnly::call))).isEqualTo("on");
+        assertThat(ledger.transaction(6, () -> HeldLock.unfenced(readOnly::call)))
+                .isEqualTo("on");
     }
 
     @Test
@@ -139,8 +140,11 @@ class JdbcOnlyTest {
     }
 
     @Test
-    void deletesOldFences() {
-        await().atMost(Applications.PATIENCE).until(() -> guard.highestToken("old").blockOptional().isEmpty());
+    void deletesOldFences() throws Exception {
+        ledger.transaction(7, () -> insert(7));
+
+        await().atMost(Applications.PATIENCE)
+                .until(() -> guard.highestToken("old").blockOptional().isEmpty());
 
         assertThat(guard.highestToken("young").blockOptional()).isPresent();
     }

@@ -27,7 +27,7 @@ import reactor.util.retry.Retry;
  * fencing token that no other term has. Thread-safe.
  *
  * <p>The election does not see a guard's replies. Let a rejected write fail the work, so that the next term gets a new
- * token and advances its fence. That includes a write whose fence was deleted by cleanup during a long term.
+ * token and advances its fence.
  *
  * <pre>{@code
  * LeaderElection election = LeaderElection.create(locks, "pod-3");

@@ -63,6 +63,7 @@ import reactor.core.scheduler.Schedulers;
 /** The fenced data source on one database. A successor advances over R2DBC, which shares the fences. */
 abstract class DataSourceContract {
     private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
             .replyTimeout(PATIENCE.multipliedBy(2))
             .lockTimeout(PATIENCE)
             .idleInTransactionTimeout(PATIENCE);

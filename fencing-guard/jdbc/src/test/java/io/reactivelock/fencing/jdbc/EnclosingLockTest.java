@@ -25,8 +25,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** The guard's {@code write} on a thread that holds a second lock. */
 @ChangesJvm("the loggers")
 class EnclosingLockTest {
-    private static final FencingGuardOptions PATIENT =
-            FencingGuardOptions.defaults().replyTimeout(PATIENCE).idleInTransactionTimeout(PATIENCE);
+    private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
+            .replyTimeout(PATIENCE)
+            .idleInTransactionTimeout(PATIENCE);
 
     @RegisterExtension
     final LogCapture log = new LogCapture("JdbcFencingGuard");

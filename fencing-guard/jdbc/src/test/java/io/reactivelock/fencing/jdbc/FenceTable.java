@@ -13,6 +13,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
 import java.sql.Statement;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,6 +26,7 @@ final class FenceTable implements AutoCloseable {
     static final boolean IS_MEASURED = Boolean.getBoolean("reactivelock.long");
 
     private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
             .replyTimeout(PATIENCE.multipliedBy(2))
             .lockTimeout(PATIENCE);
     private static final String HOLDER = "00000000000000010000000000000001";

@@ -38,7 +38,7 @@ class ForeignTransactionTest {
 
     private static final String WARNING = "an open transaction, which is now rolled back";
     private static final FencingGuardOptions PATIENT =
-            FencingGuardOptions.defaults().replyTimeout(PATIENCE);
+            FencingGuardOptions.defaults().cleanupAge(Duration.ZERO).replyTimeout(PATIENCE);
 
     private final String resource = Database.resource();
     private final LockRequest request = LockRequest.of(resource).leaseTime(Duration.ofHours(1));

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal;
 
-/** One database's SQL for the steps of {@link FenceCleanup}. Ages are in seconds, and names in hexadecimal UTF-8. */
+/** One database's SQL for {@link CleanupSteps}. Ages are in seconds, and names in hexadecimal UTF-8. */
 public interface CleanupSql {
     /** Returns a statement that deletes nothing, but fails without the privilege to delete fences. */
     String probe();
@@ -13,6 +13,21 @@ public interface CleanupSql {
      * name after which to continue, which is empty at the end.
      */
     String batch(long age, long upTo, String after);
+
+    /** Returns a query that replies with 1 if the floor row has reached an age, and otherwise with 0. */
+    String countFloor(long age);
+
+    /** Returns a query for the number of fences whose tokens are outside a range. */
+    String countOutside(long minToken, long maxToken);
+
+    /**
+     * Returns a query for the next fence after a name that has reached an age and has one of the tokens, which are
+     * separated by commas. It replies with its name, which is empty at the end.
+     */
+    String nextWithToken(String tokens, long age, String after);
+
+    /** Returns the statement that resets the age of a fence, or of the floor row for the empty name. */
+    String refresh(String name);
 
     /** Tells whether a driver's error reports a missing privilege. */
     boolean lacksPrivilege(Throwable error);

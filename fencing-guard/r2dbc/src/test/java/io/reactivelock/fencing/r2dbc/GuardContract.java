@@ -44,8 +44,9 @@ public abstract class GuardContract<D extends GuardDatabase> {
     static final String READ_COMMITTED = "READ COMMITTED";
     static final String DELETE_NONE = "DELETE FROM log WHERE false";
 
-    /** The options of every guard that a test opens. A test shortens only the timeout that it is about. */
+    /** The options of every guard that a test opens, without background work. A test changes only what it is about. */
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
             .replyTimeout(PATIENCE.multipliedBy(2))
             .lockTimeout(PATIENCE)
             .idleInTransactionTimeout(PATIENCE);

@@ -36,8 +36,10 @@ class PgBouncerTest {
     static final PgBouncerExtension BOUNCER = new PgBouncerExtension();
 
     /** Timeouts that are too long to end a wait in these tests. */
-    private static final FencingGuardOptions PATIENT =
-            FencingGuardOptions.defaults().replyTimeout(Duration.ofMinutes(2)).lockTimeout(Duration.ofMinutes(1));
+    private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
+            .replyTimeout(Duration.ofMinutes(2))
+            .lockTimeout(Duration.ofMinutes(1));
 
     private final Database database = Database.create(POSTGRES.server());
     private final FencingToken token = Database.token(33);

@@ -44,6 +44,7 @@ import reactor.core.publisher.Sinks;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class SeveralLocksContract {
     protected static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
             .replyTimeout(PATIENCE.multipliedBy(3))
             .lockTimeout(PATIENCE.multipliedBy(2))
             .idleInTransactionTimeout(PATIENCE.multipliedBy(3));

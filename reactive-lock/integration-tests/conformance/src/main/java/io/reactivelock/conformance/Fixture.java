@@ -23,6 +23,7 @@ public final class Fixture implements AutoCloseable {
     public static final Duration SILENCE_LIMIT = Duration.ofSeconds(30);
 
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
             .replyTimeout(Patience.LIMIT.multipliedBy(3))
             .lockTimeout(Patience.LIMIT.multipliedBy(2))
             .idleInTransactionTimeout(Duration.ofHours(1));

@@ -8,7 +8,6 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.LockedJob;
-import io.reactivelock.recipes.internal.DailyFenceCleanup;
 import io.reactivelock.recipes.internal.FixedPeriods;
 import io.reactivelock.recipes.internal.ScheduledJob;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -46,8 +45,7 @@ class JobAlertTest {
     private static final Pattern SAMPLE = Pattern.compile("(?m)^(reactive_lock_job\\w+)\\{(.*)} (.*)$");
     private static final LockRequest REQUEST = LockRequest.of("job:report");
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final String CLEANUP = "reactive-lock:fence-cleanup:shop";
-    private static final int MIDNIGHT = 24 * 60;
+    private static final int MINUTES = 240;
 
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
     private final InMemoryLockBackend store = InMemoryLockBackend.create(time);
@@ -56,8 +54,6 @@ class JobAlertTest {
     /** A pod that is removed from this list is killed: its threads stop, and it writes nothing more. */
     private final List<Pod> pods = new ArrayList<>();
 
-    private String job = REQUEST.name();
-    private int minutes = 240;
     private Mono<?> work = Mono.empty();
     private boolean isTriggered = true;
     private int started;
@@ -94,7 +90,7 @@ class JobAlertTest {
     @Test
     void firesForAJobThatIsNeverTriggeredHoweverOftenItsPodsRestart() throws Exception {
         isTriggered = false;
-        for (int minute = 20; minute < minutes; minute += 20) {
+        for (int minute = 20; minute < MINUTES; minute += 20) {
             restartAll();
             runUntil(minute);
         }
@@ -114,7 +110,7 @@ class JobAlertTest {
     @Test
     void staysQuietThroughRollingRestarts() throws Exception {
         restartAll();
-        for (int minute = 3; minute < minutes; minute += 7) {
+        for (int minute = 3; minute < MINUTES; minute += 7) {
             runUntil(minute);
             pods.remove(0);
             startPod();
@@ -133,32 +129,6 @@ class JobAlertTest {
         assertFires(minute -> false);
     }
 
-    @Test
-    void staysQuietForTheCleanupOfAServiceThatStopsForAWeekend() throws Exception {
-        startWithCleanup(2 * MIDNIGHT + 240);
-        runUntil(100);
-        pods.clear();
-        runUntil(2 * MIDNIGHT + 120);
-        restartAll();
-
-        assertFires(minute -> false);
-    }
-
-    @Test
-    void firesForAFailedCleanup() throws Exception {
-        startWithCleanup(MIDNIGHT + 60);
-        runUntil(100);
-        work = Mono.error(new IllegalStateException("as planned"));
-
-        assertFires(minute -> minute > MIDNIGHT + 30);
-    }
-
-    private void startWithCleanup(int scenarioMinutes) {
-        job = CLEANUP;
-        minutes = scenarioMinutes;
-        restartAll();
-    }
-
     private void restartAll() {
         pods.clear();
         while (pods.size() < 3) {
@@ -175,12 +145,7 @@ class JobAlertTest {
         LockClient locks = LockClient.create(
                 store,
                 LockClientOptions.defaults().scheduler(pod.threads()).observer(LockMetrics.create(pod.registry())));
-        if (job.equals(CLEANUP)) {
-            Mono<Long> deletion = Mono.defer(() -> work).then(Mono.delay(Duration.ofMinutes(5), pod.threads()));
-            new DailyFenceCleanup(Duration.ofDays(30))
-                    .schedule(locks, REQUEST, "shop", pod.name(), deletion.flux())
-                    .subscribe();
-        } else if (isTriggered) {
+        if (isTriggered) {
             LockedJob.create(locks, REQUEST, pod.name())
                     .every(HOUR, lease -> work)
                     .subscribe();
@@ -214,20 +179,20 @@ class JobAlertTest {
             String name = "%s{job=\"shop\",instance=\"%s\",%s}".formatted(sample.group(1), pod.name(), sample.group(2));
             series.computeIfAbsent(
                                     name,
-                                    unseen -> Collections.nCopies(minutes, "_").toArray(String[]::new))[minute()] =
+                                    unseen -> Collections.nCopies(MINUTES, "_").toArray(String[]::new))[minute()] =
                     sample.group(3);
         });
     }
 
     /** Checks the alert at every minute of the scenario. */
     private void assertFires(IntPredicate atMinute) throws IOException, InterruptedException {
-        runUntil(minutes);
+        runUntil(MINUTES);
         assertThat(series).isNotEmpty();
         List<?> input = series.entrySet().stream()
                 .map(each -> Map.of("series", each.getKey(), "values", String.join(" ", each.getValue())))
                 .toList();
-        List<?> firing = List.of(Map.of("labels", "{name=\"" + job + "\"}", "value", 1));
-        List<?> expected = IntStream.range(0, minutes)
+        List<?> firing = List.of(Map.of("labels", "{name=\"" + REQUEST.name() + "\"}", "value", 1));
+        List<?> expected = IntStream.range(0, MINUTES)
                 .mapToObj(minute -> Map.of(
                         "expr",
                         "count by (name) (ALERTS{alertname=\"ReactiveLockJobOverdue\",alertstate=\"firing\"})",

@@ -13,7 +13,6 @@
  *       {@code JobMethod} adds what an annotated method needs: a name for the log, and a graceful shutdown.
  *   <li>{@code PeriodClaim} records the period in the lock store, and {@code RetryWindow} limits the retries.
  *   <li>{@code LastRun} and {@code JobStatus} report to operators. Like the claim, they use the store's {@code Notes}.
- *   <li>{@code DailyFenceCleanup} is the library's own job.
  * </ul>
  *
  * <h2>An ordinary run</h2>

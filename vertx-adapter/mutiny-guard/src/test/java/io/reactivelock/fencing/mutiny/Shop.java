@@ -13,6 +13,7 @@ import io.vertx.pgclient.PgConnectOptions;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.Row;
 import io.vertx.sqlclient.SqlConnectOptions;
+import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Supplier;
@@ -26,6 +27,7 @@ final class Shop implements AutoCloseable {
     static final boolean IS_VERTX_4 = Vertx.class.getResource("/io/vertx/core/impl/ContextInternal.class") != null;
 
     static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
+            .cleanupAge(Duration.ZERO)
             .replyTimeout(PATIENCE.multipliedBy(3))
             .idleInTransactionTimeout(PATIENCE.multipliedBy(3))
             .lockTimeout(PATIENCE.multipliedBy(2));

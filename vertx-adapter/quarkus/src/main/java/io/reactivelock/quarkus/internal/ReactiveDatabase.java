@@ -12,8 +12,6 @@ import io.vertx.mutiny.sqlclient.Pool;
 import jakarta.enterprise.inject.Instance;
 import jakarta.enterprise.inject.Produces;
 import jakarta.inject.Singleton;
-import java.time.Duration;
-import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
 /** The guard on the default reactive datasource. */
@@ -29,23 +27,25 @@ class ReactiveDatabase implements GuardedDatabase {
     @Singleton
     @DefaultBean
     static MutinyFencingGuard guard(
-            Instance<Pool> pools, FencingGuardOptions options, Instance<FencingGuardObserver> observers) {
+            Instance<Pool> pools,
+            FencingGuardOptions options,
+            Settings settings,
+            Instance<FencingGuardObserver> observers) {
         Pool pool = LockBeans.defaultBean(pools, "Fencing a Uni needs a default reactive datasource");
-        return MutinyFencingGuard.create(pool, LockBeans.observed(options, observers));
+        return MutinyFencingGuard.create(pool, LockBeans.observed(settings.applyTo(options), observers));
     }
 
     @Override
-    public boolean prepare(LockUsage usage, Settings settings) {
+    public void prepare(LockUsage usage, Settings settings) {
         if (!usage.hasFencedMethod(true)
                 && !usage.injects(MutinyFencingGuard.class)
                 && !usage.injects(FencedSessions.class)
                 && settings.enforcedTables.isEmpty()) {
-            return false;
+            return;
         }
         MutinyFencingGuard guard = guards.get();
         await(settings.initializesSchema ? guard.createSchema() : guard.verifySchema());
         settings.enforcedTables.forEach((table, resource) -> await(guard.enforce(table, resource)));
-        return true;
     }
 
     /**
@@ -53,10 +53,5 @@ class ReactiveDatabase implements GuardedDatabase {
      */
     private static void await(Uni<Void> call) {
         BlockingCalls.awaitUninterruptibly(Bridge.mono(call).subscribeOn(Schedulers.boundedElastic()));
-    }
-
-    @Override
-    public Mono<Long> deleteOldFences(Duration age) {
-        return Bridge.mono(guards.get().deleteOldFences(age));
     }
 }

@@ -3,7 +3,8 @@ package io.reactivelock.quarkus.internal;
 import io.quarkus.runtime.LaunchMode;
 import io.quarkus.runtime.configuration.DurationConverter;
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.internal.FenceCleanup;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.cleanup.CleanupRules;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.shared.internal.Texts;
 import jakarta.inject.Singleton;
@@ -35,7 +36,7 @@ final class Settings {
     final LockRequest defaults;
     final Duration warmUpTimeout;
     final Duration retryAfter;
-    final Optional<Duration> cleanupAge;
+    private final Optional<Duration> cleanupAge;
     final Map<String, String> enforcedTables = new TreeMap<>();
 
     /** Reports doubtful values, and keys that the constructor has not read, such as those that only Spring has. */
@@ -61,10 +62,12 @@ final class Settings {
         keyPrefix = read("key-prefix");
         warmUpTimeout = duration("warm-up-timeout", time -> time).orElse(Duration.ofSeconds(10));
         retryAfter = duration("web.retry-after", time -> time).orElse(Duration.ofSeconds(1));
-        cleanupAge = duration("fencing.cleanup-age", age -> {
-            FenceCleanup.requireAge(age);
-            return age;
-        });
+        cleanupAge = read("fencing.cleanup-age").matches("0+[a-zA-Z]*")
+                ? Optional.of(Duration.ZERO)
+                : duration("fencing.cleanup-age", age -> {
+                    CleanupRules.requireAge(age);
+                    return age;
+                });
         LockRequest request = LockRequest.of("defaults");
         request = duration("defaults.lease-time", request::leaseTime).orElse(request);
         request = duration("defaults.wait-time", request::waitTime).orElse(request);
@@ -113,7 +116,12 @@ final class Settings {
         return config.getOptionalValue(key, String.class).map(String::strip).orElse(defaultValue);
     }
 
-    String application() {
+    /** Returns the options of a guard with the configured cleanup age, if there is one. */
+    FencingGuardOptions applyTo(FencingGuardOptions options) {
+        return cleanupAge.map(options::cleanupAge).orElse(options);
+    }
+
+    private String application() {
         return get("quarkus.application.name", "application");
     }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.RedisURI;
+import io.reactivelock.fencing.FencingGuardOptions;
+import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -18,7 +20,17 @@ class SettingsTest {
 
         assertThat(settings.initializesSchema).isFalse();
         assertThat(settings.storesLocksInDatabase).isFalse();
-        assertThat(settings.cleanupAge).isEmpty();
+        assertThat(settings.applyTo(FencingGuardOptions.defaults()).cleanupAge())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0", "0d, 0", "7d, 7"})
+    void passesTheCleanupAgeToTheGuard(String age, int days) {
+        Settings settings = Fixtures.settings("reactive-lock.fencing.cleanup-age=" + age);
+
+        assertThat(settings.applyTo(FencingGuardOptions.defaults()).cleanupAge())
+                .contains(Duration.ofDays(days));
     }
 
     @ParameterizedTest

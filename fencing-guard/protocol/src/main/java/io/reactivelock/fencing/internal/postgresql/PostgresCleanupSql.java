@@ -2,10 +2,7 @@ package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.fencing.internal.CleanupSql;
 
-/**
- * Builds the calls of the steps that {@code fencing_guard3_clean} consists of. The arguments are literals, so a pooler
- * needs no support for prepared statements.
- */
+/** Builds the statements of a cleanup. Their arguments are literals, so a pooler needs no prepared statements. */
 record PostgresCleanupSql(PostgresDialect dialect) implements CleanupSql {
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
 
@@ -21,9 +18,40 @@ record PostgresCleanupSql(PostgresDialect dialect) implements CleanupSql {
 
     @Override
     public String batch(long age, long upTo, String after) {
-        String name = "pg_catalog.convert_from(pg_catalog.decode('" + after + "', 'hex'), 'UTF8')";
         return "SELECT pg_catalog.concat(p_deleted, ':', pg_catalog.encode(pg_catalog.convert_to(p_after, 'UTF8'), 'hex'))"
-                + " FROM fencing_guard_clean_batch(" + cutoff(age) + ", " + upTo + "::bigint, " + name + ", 0::bigint)";
+                + " FROM fencing_guard_clean_batch(" + cutoff(age) + ", " + upTo + "::bigint, " + text(after)
+                + ", 0::bigint)";
+    }
+
+    @Override
+    public String countFloor(long age) {
+        return "SELECT pg_catalog.count(*) FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) ''"
+                + " AND advanced_at OPERATOR(pg_catalog.<) (" + cutoff(age) + ")";
+    }
+
+    @Override
+    public String countOutside(long minToken, long maxToken) {
+        return "SELECT pg_catalog.count(*) FROM fencing_guard WHERE resource OPERATOR(pg_catalog.<>) ''"
+                + " AND (token OPERATOR(pg_catalog.<) " + minToken + " OR token OPERATOR(pg_catalog.>) " + maxToken
+                + ")";
+    }
+
+    @Override
+    public String nextWithToken(String tokens, long age, String after) {
+        return "SELECT COALESCE((SELECT pg_catalog.encode(pg_catalog.convert_to(resource, 'UTF8'), 'hex')"
+                + " FROM fencing_guard WHERE resource OPERATOR(pg_catalog.>) " + text(after)
+                + " AND token OPERATOR(pg_catalog.=) ANY ('{" + tokens + "}'::pg_catalog.int8[])"
+                + " AND advanced_at OPERATOR(pg_catalog.<) (" + cutoff(age) + ") ORDER BY resource LIMIT 1), '')";
+    }
+
+    @Override
+    public String refresh(String name) {
+        return "UPDATE fencing_guard SET advanced_at = pg_catalog.now() WHERE resource OPERATOR(pg_catalog.=) "
+                + text(name);
+    }
+
+    private static String text(String hex) {
+        return "pg_catalog.convert_from(pg_catalog.decode('" + hex + "', 'hex'), 'UTF8')";
     }
 
     private static String cutoff(long age) {

@@ -46,8 +46,7 @@ class FrameworkTest {
                     "quarkus.datasource.jdbc.url", "jdbc:${shop.url}",
                     "quarkus.datasource.username", "${shop.username}",
                     "quarkus.datasource.password", "${shop.password}",
-                    "quarkus.datasource.jdbc.acquisition-timeout", "${shop.pool-timeout}",
-                    "reactive-lock.fencing.cleanup-age", ""));
+                    "quarkus.datasource.jdbc.acquisition-timeout", "${shop.pool-timeout}"));
             return new QuarkusApplication(module, settings).awaitStartup();
         }
 

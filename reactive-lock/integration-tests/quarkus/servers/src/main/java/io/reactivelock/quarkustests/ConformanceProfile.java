@@ -41,16 +41,26 @@ public final class ConformanceProfile implements QuarkusTestProfile {
             String url = "${shop.database}://%s:%d/%s".formatted(database.host(), database.port(), database.database());
             String poolSize = String.valueOf(Environment.POOL_SIZE);
             return Map.of(
-                    "quarkus.datasource.reactive.url", url,
-                    "quarkus.datasource.jdbc.url", "jdbc:" + url,
-                    "quarkus.datasource.username", database.username(),
-                    "quarkus.datasource.password", database.password(),
-                    "quarkus.datasource.reactive.max-size", poolSize,
-                    "quarkus.datasource.jdbc.max-size", poolSize,
-                    "quarkus.datasource.jdbc.validate-on-borrow", "true",
-                    "quarkus.transaction-manager.default-transaction-timeout", "10m",
-                    "quarkus.scheduler.enabled", "false",
-                    "reactive-lock.fencing.cleanup-age", "");
+                    "quarkus.datasource.reactive.url",
+                    url,
+                    "quarkus.datasource.jdbc.url",
+                    "jdbc:" + url,
+                    "quarkus.datasource.username",
+                    database.username(),
+                    "quarkus.datasource.password",
+                    database.password(),
+                    "quarkus.datasource.reactive.max-size",
+                    poolSize,
+                    "quarkus.datasource.jdbc.max-size",
+                    poolSize,
+                    "quarkus.datasource.jdbc.validate-on-borrow",
+                    "true",
+                    "quarkus.transaction-manager.default-transaction-timeout",
+                    "10m",
+                    "quarkus.scheduler.enabled",
+                    "false",
+                    "reactive-lock.fencing.cleanup-age",
+                    "0");
         }
 
         /** The fixture stops with the JVM. */

@@ -1,14 +1,17 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -16,19 +19,18 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.boot.test.system.CapturedOutput;
 import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.support.GenericApplicationContext;
-import org.springframework.jdbc.datasource.lookup.AbstractRoutingDataSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** Tests {@code reactive-lock.fencing.cleanup-age} on both drivers. (E19) */
@@ -47,9 +49,11 @@ class FenceCleanupTest {
         R2DBC
     }
 
-    static class Export {
-        @Locked(name = "export", maxHold = "${export.hold:1m}")
-        public void run() {}
+    static class Orders {
+        @Locked("sale")
+        public void sell(Runnable work) {
+            work.run();
+        }
     }
 
     static class Billing {
@@ -64,36 +68,49 @@ class FenceCleanupTest {
     void deletesOnlyOldFencesAndLogsTheirNumber(Driver driver, CapturedOutput log) {
         Site site = withThreeOldFences();
 
-        runUntil(
-                () -> log.getAll().contains("Deleted 3 fences older than 30 days"),
-                on(driver, site),
-                AGE,
-                "spring.main.lazy-initialization=true");
+        advanceAndAwait(() -> log.getAll().contains("Deleted 3 fences older than 30 days"), on(driver, site), AGE);
 
         assertThat(site.number(FENCES)).isOne();
-        assertThat(log).contains("Set spring.application.name");
     }
 
     @Test
-    void cleansEachTargetOfThePrimaryRouterButNoOtherPool(CapturedOutput log) {
-        AbstractRoutingDataSource router = new AbstractRoutingDataSource() {
-            @Override
-            protected @Nullable Object determineCurrentLookupKey() {
-                return null;
-            }
-        };
-        router.setTargetDataSources(Map.of("a", shop.pool(withThreeOldFences()), "b", shop.pool(withThreeOldFences())));
-        Site foreign = withThreeOldFences();
+    void keepsSmallTokensByDefault(CapturedOutput log) {
+        Site site = withThreeOldFences();
+        Holder holder = new Holder(1, 1);
+        try (var context = Applications.start(on(Driver.R2DBC, site), MEMORY, "reactive-lock.fencing.cleanup-age=")) {
+            FencingGuard guard = context.getBean(FencingGuard.class);
+            guard.advance("sale", new FencingToken(1_700_000_000_000_000L, holder))
+                    .block(PATIENCE);
+            waitUntil(() -> log.getAll().contains("some tokens are not timestamps"));
 
-        runUntil(
-                () -> log.getAll().contains("Deleted 6 fences"),
+            guard.advance("document", new FencingToken(1, holder)).block(PATIENCE);
+        }
+        assertThat(site.number(FENCES)).isEqualTo(4);
+    }
+
+    @Test
+    void appliesTheAgeToATargetOfThePrimaryRouterButToNoOtherPool() {
+        Site tenant = withThreeOldFences();
+        Site foreign = withThreeOldFences();
+        JdbcShop.Router router = new JdbcShop.Router(
+                JdbcShop.TENANT::get, shop.pool(Site.create().withGuard()), Map.of("b", shop.pool(tenant)));
+        shop.start(
                 beans -> {
                     JdbcShop.primary(beans, () -> router);
-                    beans.registerBean(HikariDataSource.class, () -> shop.pool(foreign));
+                    beans.registerBean("foreign", DataSource.class, () -> shop.pool(foreign));
+                    beans.registerBean(Orders.class);
                 },
                 AGE,
                 MEMORY);
+        Orders orders = shop.context().getBean(Orders.class);
+        JdbcTemplate other = new JdbcTemplate(shop.context().getBean("foreign", DataSource.class));
 
+        orders.sell(() -> other.execute("CREATE TABLE written (id int)"));
+        orders.sell(() -> JdbcShop.asTenant("b", shop.sale("plain", "bill")));
+
+        waitUntil(() -> tenant.number(FENCES) == 1);
+        assertThat(foreign.number("SELECT count(*) FROM fencing_guard WHERE resource = 'sale'"))
+                .isOne();
         assertThat(foreign.number(FENCES)).isEqualTo(4);
     }
 
@@ -118,14 +135,14 @@ class FenceCleanupTest {
             leader.run(() -> JdbcShop.asTenant("b", shop.sale("plain", "bill")));
             return tenant.sold("plain", "bill") > 0;
         });
-        String advancedAt =
-                "SELECT (extract(epoch FROM advanced_at) * 1e6)::bigint FROM fencing_guard WHERE resource = 'billing'";
-        long first = tenant.number(advancedAt);
+        tenant.execute(
+                "UPDATE fencing_guard SET advanced_at = now() - interval '8 minutes' WHERE resource = 'billing'");
 
-        time.advanceTimeBy(Duration.ofMinutes(3));
-        leader.run(() -> {});
+        time.advanceTimeBy(Duration.ofMinutes(15));
 
-        waitUntil(() -> tenant.number(advancedAt) > first);
+        waitUntil(() ->
+                tenant.number("SELECT count(*) FROM fencing_guard WHERE advanced_at < now() - interval '8 minutes'")
+                        == 0);
     }
 
     @ParameterizedTest
@@ -137,9 +154,9 @@ class FenceCleanupTest {
                 CREATE TRIGGER hang BEFORE DELETE ON fencing_guard FOR EACH ROW EXECUTE FUNCTION hang()""");
         String hanging = " FROM pg_stat_activity WHERE datname = current_database() AND wait_event = 'PgSleep'";
         try {
-            runUntil(() -> site.number("SELECT count(*)" + hanging) == 1, on(driver, site), AGE);
+            advanceAndAwait(() -> site.number("SELECT count(*)" + hanging) == 1, on(driver, site), AGE);
 
-            assertThat(log).doesNotContain("Deleted", "cleanup failed", "onErrorDropped");
+            assertThat(log).doesNotContain("Deleted", "onErrorDropped");
         } finally {
             site.execute("SELECT pg_terminate_backend(pid)" + hanging);
         }
@@ -153,7 +170,7 @@ class FenceCleanupTest {
                         .formatted(site.name()));
         Site restricted = new Site(site.host(), site.port(), site.name(), site.name(), "secret", false);
 
-        runUntil(
+        advanceAndAwait(
                 () -> log.getAll().contains("Fence cleanup failed"),
                 on(Driver.R2DBC, restricted),
                 AGE,
@@ -163,29 +180,23 @@ class FenceCleanupTest {
         assertThat(log).contains("GRANT DELETE ON fencing_guard");
     }
 
-    @ParameterizedTest
-    @CsvSource({
-        "30, export.hold=1m, Age must be 1 minute to",
-        "10m, export.hold=1m, the lease time of reactive-lock.defaults (10m)",
-        "1h, reactive-lock.profiles.batch.max-hold=1h, the maximum hold time of reactive-lock.profiles.batch (1h)",
-        "1h, export.hold=2h, Export.run (2h)"
-    })
-    void rejectsAnAgeThatAHolderCanReach(String age, String setting, String rule) {
+    @Test
+    void rejectsAnAgeWithoutAUnit() {
         assertThatThrownBy(() -> Applications.start(
-                                beans -> beans.registerBean(Export.class),
+                                on(Driver.R2DBC, Site.create().withGuard()),
                                 MEMORY,
-                                setting,
-                                "spring.main.lazy-initialization=true",
-                                "reactive-lock.fencing.cleanup-age=" + age)
+                                "reactive-lock.fencing.cleanup-age=30")
                         .close())
-                .hasMessageContainingAll("reactive-lock.fencing.cleanup-age", rule);
+                .hasStackTraceContaining("reactive-lock.fencing.cleanup-age")
+                .hasStackTraceContaining("must be 1 minute to");
     }
 
     private static Site withThreeOldFences() {
         Site site = Site.create().withGuard();
         site.execute("""
                 INSERT INTO fencing_guard SELECT 'order:' || n, n, md5(n::text), now() - days * interval '1 day'
-                FROM (VALUES (1, 90), (2, 60), (3, 31), (4, 29)) AS fences (n, days)""");
+                FROM (VALUES (1, 90), (2, 60), (3, 31), (4, 29)) AS fences (n, days);
+                UPDATE fencing_guard SET advanced_at = now() - interval '2 days' WHERE resource = ''""");
         return site;
     }
 
@@ -197,10 +208,13 @@ class FenceCleanupTest {
         };
     }
 
-    private static void runUntil(
+    private static void advanceAndAwait(
             BooleanSupplier isDone, Consumer<GenericApplicationContext> beans, String... settings) {
         ConfigurableApplicationContext context = Applications.start(beans, settings);
         try (context) {
+            context.getBean(FencingGuard.class)
+                    .advance("sale", new FencingToken(5, new Holder(1, 1)))
+                    .block(PATIENCE);
             waitUntil(isDone::getAsBoolean);
         }
     }

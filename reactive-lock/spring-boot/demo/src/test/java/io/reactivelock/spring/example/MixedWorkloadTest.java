@@ -131,7 +131,7 @@ class MixedWorkloadTest {
                 Map.entry("spring.data.redis.timeout", "2s"),
                 Map.entry("reactive-lock.defaults.lease-time", "8s"),
                 Map.entry("reactive-lock.fencing.reply-timeout", "6s"),
-                Map.entry("reactive-lock.fencing.cleanup-age", cleansUp ? "7d" : ""),
+                Map.entry("reactive-lock.fencing.cleanup-age", cleansUp ? "7d" : "0"),
                 Map.entry("shop.inventory", "*/" + PERIOD_SECONDS + " * * * * *"),
                 Map.entry("logging.pattern.console", "%d{yyyy-MM-dd'T'HH:mm:ssX,UTC} %p " + port + " %m %ex{1}%n"));
         ShopProcess shop = ShopProcess.start(port, settings, Redirect.appendTo(log().toFile()));
@@ -173,11 +173,11 @@ class MixedWorkloadTest {
         execute("UPDATE slowness SET active = false");
     }
 
-    /** Rolls out the daily cleanup, which first runs at startup, with the application's own privileges. */
+    /** Rolls out the cleanup, which an instance starts after its first call, with the application's own privileges. */
     private void restartWithCleanup() {
         String old = "SELECT count(*) FROM fencing_guard WHERE advanced_at < now() - interval '7 days'";
         execute("UPDATE fencing_guard SET advanced_at = now() - interval '8 days'"
-                + " WHERE resource LIKE 'order:%' AND advanced_at < now() - interval '20 seconds'");
+                + " WHERE resource = '' OR resource LIKE 'order:%' AND advanced_at < now() - interval '20 seconds'");
         assertThat(number(old)).isPositive();
         for (ShopProcess shop : List.copyOf(shops)) {
             shop.shutDown().block(PATIENCE);

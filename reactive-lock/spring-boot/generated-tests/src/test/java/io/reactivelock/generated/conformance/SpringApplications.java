@@ -32,11 +32,18 @@ final class SpringApplications {
     static GenericApplicationContext start(Environment environment, Consumer<GenericApplicationContext> beans) {
         FencingGuardOptions options = environment.options();
         Map<String, Object> properties = Map.of(
-                "spring.autoconfigure.exclude", String.join(",", OTHERS),
-                "reactive-lock.fencing.lock-timeout", options.lockTimeout(),
-                "reactive-lock.fencing.reply-timeout", options.replyTimeout(),
-                "reactive-lock.fencing.idle-in-transaction-timeout", options.idleInTransactionTimeout(),
-                "reactive-lock.fencing.silence-limit", options.silenceLimit());
+                "spring.autoconfigure.exclude",
+                String.join(",", OTHERS),
+                "reactive-lock.fencing.cleanup-age",
+                "0",
+                "reactive-lock.fencing.lock-timeout",
+                options.lockTimeout(),
+                "reactive-lock.fencing.reply-timeout",
+                options.replyTimeout(),
+                "reactive-lock.fencing.idle-in-transaction-timeout",
+                options.idleInTransactionTimeout(),
+                "reactive-lock.fencing.silence-limit",
+                options.silenceLimit());
         AnnotationConfigApplicationContext application = new AnnotationConfigApplicationContext();
         application.getEnvironment().getPropertySources().addFirst(new MapPropertySource("scenario", properties));
         application.registerBean(LockClient.class, environment::locks);

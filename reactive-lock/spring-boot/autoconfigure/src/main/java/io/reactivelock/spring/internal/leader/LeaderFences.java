@@ -8,9 +8,6 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.internal.aop.GuardResolver;
-import io.reactivelock.spring.internal.pools.FencedPools;
-import io.reactivelock.spring.internal.pools.PoolFence;
-import io.reactivelock.spring.internal.pools.PoolState;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -35,14 +32,6 @@ interface LeaderFences {
         return Mono.empty();
     }
 
-    /**
-     * Like {@link #advance}, but in every database that cleanup covers, including the targets of a routing pool. A
-     * failure in one database does not stop the others.
-     */
-    default Mono<Void> advanceAll(Lease lease) {
-        return Mono.empty();
-    }
-
     /** Fails a call that completes although the guard has rolled back one of its writes. */
     default <T> Flux<T> failIfRolledBack(Flux<T> call) {
         return call;
@@ -63,37 +52,18 @@ interface LeaderFences {
         return false;
     }
 
-    /**
-     * All guards that the application uses, because a method can write to any of its databases.
-     *
-     * @param poolGuards the guards of the primary pool or its routing targets, as far as they are fenced at the moment
-     */
-    record Guarded(Flux<FencingGuard> guards, Flux<FencingGuard> poolGuards) implements LeaderFences {
+    /** All guards that the application uses, because a method can write to any of its databases. */
+    record Guarded(Flux<FencingGuard> guards) implements LeaderFences {
         private static final Logger LOG = Loggers.getLogger(LeaderOnly.class);
         private static final int MAX_CAUSES = 32;
 
         static Guarded of(ConfigurableBeanFactory beans) {
-            Flux<FencingGuard> poolGuards = Mono.justOrEmpty(
-                            beans.getBeanProvider(FencedPools.class).getIfUnique())
-                    .flatMapIterable(FencedPools::all)
-                    .filter(pool -> pool.role() != PoolFence.Role.OTHER
-                            && !pool.isWrapper()
-                            && pool.state() == PoolState.FENCED)
-                    .map(PoolFence::guard);
-            return new Guarded(GuardResolver.resolveAll(beans), poolGuards);
+            return new Guarded(GuardResolver.resolveAll(beans));
         }
 
         @Override
         public Mono<Void> advance(Lease lease) {
             return guards.concatMap(guard -> guard.advance(lease.name(), lease.token()))
-                    .then();
-        }
-
-        @Override
-        public Mono<Void> advanceAll(Lease lease) {
-            return Flux.concatDelayError(guards, poolGuards)
-                    .distinct()
-                    .concatMapDelayError(guard -> guard.advance(lease.name(), lease.token()))
                     .then();
         }
 

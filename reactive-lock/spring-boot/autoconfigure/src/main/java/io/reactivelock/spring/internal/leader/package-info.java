@@ -5,8 +5,7 @@
  * candidate that wins the lock begins a {@code LeaderTerm}, which advances and monitors the {@code LeaderFences}.
  * {@code LeaderOnlyInterceptor} runs each call under that term's lease, or skips it if there is no term.
  *
- * <p>{@code FenceRefresh} keeps the application's cleanup from deleting the fences of a long term.
- * {@code ElectionMethods} warns if this instance campaigns for methods that it does not schedule.
+ * <p>{@code ElectionMethods} warns if this instance campaigns for methods that it does not schedule.
  */
 @NullMarked
 package io.reactivelock.spring.internal.leader;
