@@ -1,5 +1,6 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.shared.internal.InvalidKeyException;
 import java.util.Objects;
 
 /** The rules for lock names. */
@@ -11,18 +12,16 @@ public final class LockName {
     public static String require(String name) {
         Objects.requireNonNull(name, "lock name");
         if (name.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "a lock name must have 1 to " + MAX_BYTES + " bytes of UTF-8, but was empty");
+            throw new InvalidKeyException("a lock name must have 1 to " + MAX_BYTES + " bytes of UTF-8, but was empty");
         }
         for (int i = 0; i < name.length(); i++) {
             if (Character.isISOControl(name.charAt(i))) {
-                throw new IllegalArgumentException(
-                        "a lock name must have no control characters, but had one at index " + i);
+                throw new InvalidKeyException("a lock name must have no control characters, but had one at index " + i);
             }
         }
         int bytes = utf8Length(name);
         if (bytes > MAX_BYTES) {
-            throw new IllegalArgumentException(
+            throw new InvalidKeyException(
                     "a lock name must have 1 to " + MAX_BYTES + " bytes of UTF-8, but had " + bytes);
         }
         return name;
@@ -41,7 +40,7 @@ public final class LockName {
                 bytes += 4;
                 i++; // skips the low surrogate
             } else if (Character.isSurrogate((char) point)) {
-                throw new IllegalArgumentException(
+                throw new InvalidKeyException(
                         "a lock name must be valid Unicode, but had an unpaired surrogate at index " + i);
             } else {
                 bytes += 3;

@@ -1,5 +1,6 @@
 package io.reactivelock.shared.internal;
 
+import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
@@ -28,6 +29,12 @@ public record LockProblem(int status, String type, String detail, boolean isRepe
 
     /** Returns the problem for an exception of a lock, or null for any other. */
     public static @Nullable LockProblem ofLock(Throwable failure) {
+        if (failure instanceof InvalidKeyException) {
+            return notRepeatable(
+                    HTTP_BAD_REQUEST,
+                    "invalid-key",
+                    "The request has a key that is missing, too long or not valid text, or it has too many keys.");
+        }
         if (failure instanceof LockTimeoutException) {
             return repeatable(HTTP_UNAVAILABLE, "busy", "The lock that this request needs is in use. " + AGAIN);
         }
