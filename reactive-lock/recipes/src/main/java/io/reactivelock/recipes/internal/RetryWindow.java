@@ -138,6 +138,11 @@ final class RetryWindow {
         lastFailure = failure;
     }
 
+    /** Keeps the failure of the run that this call repeats, so that a held lock does not skip the call. */
+    void continueAfter(Throwable failure) {
+        lastFailure = failure;
+    }
+
     // Queries
 
     /** Returns the time that is left, which is zero or negative once it is over. */

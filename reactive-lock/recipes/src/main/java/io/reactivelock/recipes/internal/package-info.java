@@ -19,7 +19,8 @@
  *
  * <p>Each instance's trigger tries the lock once. The one that gets it advances the fence, records the period, and runs
  * the work. The others find the lock held or the period recorded, and skip. A recorded period never runs again, so a
- * trigger can retry only what precedes its work.
+ * trigger can retry only what precedes its work. The exception is a method with a retry annotation, whose next call on
+ * the same instance repeats a failed run.
  *
  * <h2>An outage of the lock store</h2>
  *
