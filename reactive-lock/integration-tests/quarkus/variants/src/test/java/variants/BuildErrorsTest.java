@@ -4,8 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.quarkus.test.QuarkusUnitTest;
+import io.reactivelock.LockClient;
+import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.smallrye.mutiny.Uni;
+import jakarta.enterprise.inject.Produces;
 import jakarta.inject.Singleton;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,6 +23,8 @@ class BuildErrorsTest {
                     .hasStackTraceContaining("Base.inherited: {id} names none of the parameters [sku]")
                     .hasStackTraceContaining("Api.declared: the method must belong to a class")
                     .hasStackTraceContaining("Subclass.sell overrides a locked method")
+                    .hasStackTraceContaining("Importer has no effect on an object that a producer creates")
+                    .hasStackTraceContaining("does not use the application's MutinyLockClient")
                     .hasStackTraceContaining("WholeClass: only methods can be locked"));
 
     interface Api {
@@ -59,6 +65,23 @@ class BuildErrorsTest {
     @Singleton
     @Locked("a")
     static class WholeClass {}
+
+    static class Importer {
+        @Locked(value = "a", fenced = false)
+        void run() {}
+    }
+
+    static class Producers {
+        @Produces
+        Importer importer() {
+            return new Importer();
+        }
+
+        @Produces
+        MutinyLockClient locks() {
+            return MutinyLockClient.create(LockClient.create(InMemoryLockBackend.create()));
+        }
+    }
 
     @Test
     void reportsAllMistakesInOneBuild() {

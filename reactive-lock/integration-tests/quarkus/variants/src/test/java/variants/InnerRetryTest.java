@@ -11,8 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class InnerRetryTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = Applications.with(List.of(Flaky.class), "smallrye-fault-tolerance")
-            .assertLogRecords(logs -> assertThat(Applications.text(logs)).contains("Flaky.run runs inside the lock"));
+    static final QuarkusUnitTest APPLICATION = Applications.with(List.of(Flaky.class), "smallrye-fault-tolerance");
 
     @Inject
     Flaky flaky;

@@ -12,8 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class OuterRetryTest {
     @RegisterExtension
     static final QuarkusUnitTest APPLICATION = Applications.with(List.of(Flaky.class), "smallrye-fault-tolerance")
-            .overrideConfigKey("mp.fault.tolerance.interceptor.priority", "180")
-            .assertLogRecords(logs -> assertThat(Applications.text(logs)).doesNotContain("@Retry"));
+            .overrideConfigKey("mp.fault.tolerance.interceptor.priority", "180");
 
     @Inject
     Flaky flaky;

@@ -13,6 +13,7 @@ import io.reactivelock.quarkus.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import jakarta.enterprise.context.ApplicationScoped;
 import jakarta.enterprise.inject.Produces;
+import jakarta.enterprise.inject.Typed;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 import java.time.Duration;
@@ -23,21 +24,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class ReplacedBeansTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = Applications.with()
-            .overrideConfigKey("reactive-lock.lease-time", "5s")
-            .assertLogRecords(logs -> assertThat(Applications.text(logs))
-                    .contains("reactive-lock.lease-time has no effect")
-                    .contains("Importer has no effect on an object that a producer creates"));
-
-    static class Importer {
-        @Locked(value = "a", fenced = false)
-        void run() {}
-    }
+    static final QuarkusUnitTest APPLICATION = Applications.with();
 
     static class Producers {
+        /** Only passes on a bean, which CDI intercepts. */
         @Produces
-        Importer importer() {
-            return new Importer();
+        @Typed(Checkout.class)
+        Checkout checkout(Shop shop) {
+            return shop;
         }
 
         @Produces
@@ -62,14 +56,21 @@ class ReplacedBeansTest {
         }
     }
 
-    @ApplicationScoped
-    static class Shop {
+    static class Checkout {
         @Inject
         InMemoryLockBackend backend;
 
         @Locked(value = "item:{sku}", fenced = false)
         boolean isLocked(String sku) {
             return backend.heldBy("item:" + sku).isPresent();
+        }
+    }
+
+    @ApplicationScoped
+    @Typed(Shop.class)
+    static class Shop extends Checkout {
+        boolean isLockedThroughThis(String sku) {
+            return isLocked(sku);
         }
     }
 
@@ -92,6 +93,11 @@ class ReplacedBeansTest {
         assertThat(shop.isLocked("pear")).isTrue();
         assertThat(locks.options().maxWaiters()).isEqualTo(7);
         await().atMost(Applications.PATIENCE).until(() -> releases.names.contains("item:pear"));
+    }
+
+    @Test
+    void locksACallThroughThis() {
+        assertThat(shop.isLockedThroughThis("plum")).isTrue();
     }
 
     @Test

@@ -59,7 +59,6 @@ public enum Difference {
     NO_ENTITY_CACHE("No bypass", Guarantee.CACHED_ENTITY, SPRING_REACTIVE),
     CACHED_READS("Cached reads", Guarantee.CACHED_ENTITY, SPRING_JPA, QUARKUS_REACTIVE, QUARKUS_ORM),
     OPTIONAL_SCHEMA("Optional schema", Guarantee.MISSING_SCHEMA, SPRING_REACTIVE),
-    LEASE_TIME_WARNING("Warning", Guarantee.INVALID_LEASE_TIME, QUARKUS_REACTIVE, QUARKUS_ORM),
     STORE_IN_READINESS("Readiness", Guarantee.READINESS, QUARKUS_REACTIVE, QUARKUS_ORM);
 
     private final String title;

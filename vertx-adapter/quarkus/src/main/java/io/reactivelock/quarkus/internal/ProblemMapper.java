@@ -3,6 +3,7 @@ package io.reactivelock.quarkus.internal;
 import io.reactivelock.LockException;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.internal.http.GuardProblems;
+import io.reactivelock.shared.internal.InvalidKeyException;
 import io.reactivelock.shared.internal.LockProblem;
 import jakarta.annotation.Priority;
 import jakarta.inject.Inject;
@@ -50,6 +51,15 @@ public abstract class ProblemMapper {
         @Override
         public Response toResponse(FencingException failure) {
             return respond(GuardProblems.of(failure), failure);
+        }
+    }
+
+    @Provider
+    @Priority(Priorities.USER + 1)
+    public static class ForKeys extends ProblemMapper implements ExceptionMapper<InvalidKeyException> {
+        @Override
+        public Response toResponse(InvalidKeyException failure) {
+            return respond(LockProblem.ofLock(failure), failure);
         }
     }
 

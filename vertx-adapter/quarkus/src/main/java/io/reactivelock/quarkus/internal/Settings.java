@@ -6,11 +6,11 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.cleanup.CleanupRules;
 import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.shared.internal.PropertyRules;
 import io.reactivelock.shared.internal.Texts;
 import jakarta.inject.Singleton;
 import java.time.DateTimeException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -27,6 +27,7 @@ import org.eclipse.microprofile.config.Config;
 final class Settings {
     static final String PREFIX = "reactive-lock.";
     static final String ENFORCE = PREFIX + "fencing.enforce.";
+    private static final String ENFORCE_VARIABLE = ENFORCE.replace('-', '.');
 
     final boolean storesLocksInDatabase;
     final boolean initializesSchema;
@@ -38,9 +39,6 @@ final class Settings {
     final Duration retryAfter;
     private final Optional<Duration> cleanupAge;
     final Map<String, String> enforcedTables = new TreeMap<>();
-
-    /** Reports doubtful values, and keys that the constructor has not read, such as those that only Spring has. */
-    final List<String> warnings = new ArrayList<>();
 
     private final Config config;
     private final Set<String> knownKeys = new HashSet<>();
@@ -74,8 +72,13 @@ final class Settings {
         defaults = duration("defaults.max-hold", request::maxHold).orElse(request);
         for (String key : config.getPropertyNames()) {
             if (isIgnored(key)) {
-                warnings.add("The property " + key + " has no effect in Quarkus; see docs/quarkus.md");
+                // Quarkus lists an environment variable with dots, so only the exact prefix shows that a key is ours.
+                PropertyRules.rejectUnknown(
+                        key, !key.startsWith(PREFIX) && !key.startsWith(ENFORCE_VARIABLE), knownKeys);
             }
+        }
+        if (storesLocksInDatabase) {
+            PropertyRules.rejectOtherStores("jdbc", key -> !get(key, "").isEmpty());
         }
     }
 
@@ -89,12 +92,12 @@ final class Settings {
         }
         String plain = withoutSeparators(key);
         return key.contains(".")
-                && plain.startsWith("reactivelock")
+                && plain.matches("(quarkus)?reactivelock.*")
                 && knownKeys.stream()
                         .filter(known -> withoutSeparators(known).equals(plain))
                         .findAny()
                         .map(known -> get(known, "").isEmpty() && !get(key, "").isEmpty())
-                        .orElse(key.startsWith("reactive.lock."));
+                        .orElse(true);
     }
 
     private static String withoutSeparators(String key) {
@@ -145,14 +148,12 @@ final class Settings {
 
     private <T> Optional<T> duration(String name, Function<Duration, T> use) {
         String text = read(name);
-        if (text.matches("\\d+M")) {
-            warnings.add(PREFIX + name + "=" + text + " means minutes, not months. Write m for minutes, or d for days");
-        }
         return duration(PREFIX + name, text, use);
     }
 
     /** Parses and uses a duration unless its text is empty. A failure of either step names the setting. */
     static <T> Optional<T> duration(String setting, String text, Function<Duration, T> use) {
+        PropertyRules.rejectMonths(setting, text.strip());
         try {
             Duration value = DurationConverter.parseDuration(text);
             if (value != null && (value.isNegative() || value.isZero())) {

@@ -137,7 +137,7 @@ class MethodValidatorTest {
         "uniWithoutTransaction, add @WithTransaction",
         "otherUnit, default persistence unit",
         "uniThatCommitsAFailure, any failure rolls back",
-        "listWithoutEach, needs each = true",
+        "listWithoutEach, add each = true",
         "twoLists, the only one",
         "eachWithoutList, needs a collection",
         "multi, outlast the lock",

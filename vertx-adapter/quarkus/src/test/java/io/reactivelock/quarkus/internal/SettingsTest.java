@@ -49,32 +49,33 @@ class SettingsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"3M, 1", "3m, 0", "90d, 0"})
-    void warnsOfAUnitThatLooksLikeMonths(String age, int warnings) {
-        assertThat(Fixtures.settings("reactive-lock.fencing.cleanup-age=" + age).warnings)
-                .hasSize(warnings)
-                .allMatch(warning -> warning.contains("cleanup-age=3M means minutes"));
+    @CsvSource({
+        "reactive-lock.defaults.max-hold=3M, max-hold=3M means minutes",
+        "reactive-lock.lease-time=5s, Did you mean reactive-lock.defaults.lease-time?",
+        "reactive-lock.warm-up=on, does not know the property reactive-lock.warm-up",
+        "reactive.lock.redis.uri=redis://localhost, Did you mean reactive-lock.redis.url?",
+        "reactivelock.store=jdbc, Did you mean reactive-lock.store?",
+        "quarkus.reactive-lock.store=jdbc, Did you mean reactive-lock.store?",
+        "reactive.lock.fencing.enforce.cart=id, does not know the property reactive.lock.fencing.enforce.cart",
+        "reactive-lock.store=jdbc reactive-lock.key-prefix=shop, which ignores reactive-lock.key-prefix"
+    })
+    void rejectsAPropertyThatWouldBeIgnoredOrMisread(String properties, String message) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Fixtures.settings(properties.split(" ", -1)))
+                .withMessageContaining(message);
     }
 
     @Test
-    void findsUnknownKeys() {
+    void acceptsVariablesThatItHasReadOrThatResembleNoProperty() {
         Settings settings = Fixtures.settings(
-                "reactive-lock.lease-time=5s",
                 "reactive-lock.key-prefix=shop",
                 "reactive.lock.key.prefix=shop",
-                "reactive.lock.redis.uri=redis://localhost",
-                "reactivelock.store=jdbc",
+                "reactive.lock.service.host=127.0.0.1",
+                "reactive.lock.redis.port=tcp://127.0.0.1:1",
+                "reactivelock.redis=redis://localhost",
                 "reactive.lock.fencing.enforce.item=sku",
-                "reactive.lock.fencing.enforce.cart=id",
                 "reactive-lock.fencing.enforce.item=sku");
 
-        assertThat(settings.warnings)
-                .map(warning -> warning.split(" ", -1)[2])
-                .containsExactlyInAnyOrder(
-                        "reactive-lock.lease-time",
-                        "reactive.lock.redis.uri",
-                        "reactivelock.store",
-                        "reactive.lock.fencing.enforce.cart");
         assertThat(settings.enforcedTables).isEqualTo(Map.of("item", "sku"));
     }
 

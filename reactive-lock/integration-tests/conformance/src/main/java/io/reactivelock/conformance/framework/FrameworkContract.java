@@ -110,12 +110,12 @@ public abstract class FrameworkContract {
     }
 
     @Scenario(Guarantee.INVALID_LEASE_TIME)
-    void reportsALeaseTimeThatTheStoreRejectsAtStartup(TestInfo test) {
+    void reportsALeaseTimeThatTheStoreRejectsAtStartup() {
         servers.createGuardSchema();
 
         Application shop = start("reactive-lock.defaults.lease-time=48h");
 
-        assertThat(shop.isRunning()).isEqualTo(differs(test, Difference.LEASE_TIME_WARNING));
+        assertThat(shop.isRunning()).isFalse();
         assertThat(shop.log()).contains("Warehouse.", "the lease time with this backend must be between");
     }
 
