@@ -29,8 +29,8 @@ import java.lang.annotation.Target;
  * timeout passes. If a guard rejects its token, as after cleanup has deleted its fence, the leader steps down and
  * campaigns for a higher one.
  *
- * <p>Every instance that has the bean campaigns, even if scheduling is off there, which causes a warning. Create the
- * bean only on instances that run the method, for example with {@code @Profile}.
+ * <p>An instance that schedules none of the election's {@code @Scheduled} methods does not campaign, because they would
+ * run nowhere while it leads. A direct call makes it campaign for one lease time, and waits for the result.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
@@ -38,8 +38,8 @@ import java.lang.annotation.Target;
 public @interface LeaderOnly {
     /**
      * Names the election. Methods with the same name run on the same instance. The election uses the settings of
-     * {@code reactive-lock.defaults}, but its lease is always renewed, has no minimum hold time, and {@code max-hold}
-     * limits each call instead of the whole term.
+     * {@code reactive-lock.defaults}, but its lease is always renewed and has no minimum hold time. If
+     * {@code max-hold} is set, it limits each call instead of the whole term.
      *
      * @return a lock name, which may contain <code>${...}</code> placeholders
      */

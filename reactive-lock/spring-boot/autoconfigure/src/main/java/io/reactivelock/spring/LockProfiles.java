@@ -1,6 +1,7 @@
 package io.reactivelock.spring;
 
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.DefaultMaxHold;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -9,7 +10,8 @@ import org.springframework.util.StringUtils;
 
 /**
  * Factory of lock requests with the settings of {@code reactive-lock.defaults} and {@code reactive-lock.profiles}.
- * Immutable and thread-safe.
+ * Unless those set a maximum hold time, a request has one of an hour, or of its lease time if that is longer. Immutable
+ * and thread-safe.
  *
  * <pre>{@code
  * locks.withLock(profiles.request("payments", "order:42"), lease -> charge(order)).subscribe();
@@ -18,6 +20,7 @@ import org.springframework.util.StringUtils;
 public final class LockProfiles {
     private final LockRequest defaults;
     private final Map<String, LockRequest> profiles;
+    private final boolean hasDefaultMaxHold;
 
     /**
      * Creates an instance with a copy of the given profiles.
@@ -26,7 +29,12 @@ public final class LockProfiles {
      * @param profiles the settings by profile name; observers count a profile's locks under that name
      */
     public LockProfiles(LockRequest defaults, Map<String, LockRequest> profiles) {
+        this(defaults, profiles, true);
+    }
+
+    private LockProfiles(LockRequest defaults, Map<String, LockRequest> profiles, boolean hasDefaultMaxHold) {
         this.defaults = defaults;
+        this.hasDefaultMaxHold = hasDefaultMaxHold;
         Map<String, LockRequest> copy = new TreeMap<>();
         profiles.forEach((profile, terms) -> copy.put(profile, terms.group(profile)));
         this.profiles = copy;
@@ -40,7 +48,7 @@ public final class LockProfiles {
      * @throws IllegalArgumentException if the lock name is invalid
      */
     public LockRequest request(String name) {
-        return defaults.name(name);
+        return limited(defaults.name(name));
     }
 
     /**
@@ -57,7 +65,21 @@ public final class LockProfiles {
             throw new IllegalArgumentException("unknown profile '" + StringUtils.truncate(profile, 200)
                     + "'; reactive-lock.profiles defines " + profiles.keySet());
         }
-        return terms.name(name);
+        return limited(terms.name(name));
+    }
+
+    /**
+     * Returns a factory whose requests have a maximum hold time only if their settings have one. Use it for work without
+     * an end, such as a leader's.
+     *
+     * @return a factory with the same settings
+     */
+    public LockProfiles withoutDefaultMaxHold() {
+        return new LockProfiles(defaults, profiles, false);
+    }
+
+    private LockRequest limited(LockRequest request) {
+        return hasDefaultMaxHold ? DefaultMaxHold.apply(request, false) : request;
     }
 
     /** {@return the names of the profiles} */

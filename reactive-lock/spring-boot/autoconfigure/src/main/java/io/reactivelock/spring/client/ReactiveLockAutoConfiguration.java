@@ -90,16 +90,16 @@ public final class ReactiveLockAutoConfiguration {
             beans.registerDependentBean(name, "lockClient");
         }
         LockBackend store = backend.getIfAvailable(() -> missing.getObject().backend());
-        logStore(beans, store);
+        reportStore(beans, store);
         return customized(
                 LockClient.create(store, options), customizers.orderedStream().toList());
     }
 
     /**
-     * Logs which lock store is in use. Adding a dependency can change it, and instances with different stores do not
+     * Logs which lock store is in use, and rejects the properties of others. Adding a dependency can change it, and instances with different stores do not
      * exclude each other.
      */
-    private static void logStore(ConfigurableListableBeanFactory beans, LockBackend store) {
+    private static void reportStore(ConfigurableListableBeanFactory beans, LockBackend store) {
         for (String name : beans.getBeanNamesForType(LockBackend.class, false, false)) {
             if (store.equals(beans.getSingleton(name))) {
                 String description = beans.containsBeanDefinition(name)
@@ -109,6 +109,7 @@ public final class ReactiveLockAutoConfiguration {
                         "The lock store is {} ({})",
                         description == null ? "the bean '" + name + "'" : description,
                         store.getClass().getSimpleName());
+                StoreProperties.rejectIgnored(beans, name, store);
             }
         }
     }

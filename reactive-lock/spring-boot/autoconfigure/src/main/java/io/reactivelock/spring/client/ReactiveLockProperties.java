@@ -146,7 +146,8 @@ record ReactiveLockProperties(
      *
      * @param leaseTime Time after which the server frees a lock that is not renewed, for example after a crash.
      * @param waitTime Maximum time that an acquire keeps trying, and that any call waits for the server's reply.
-     * @param maxHold Maximum time that a lock may be held, renewals included. No limit by default.
+     * @param maxHold Maximum time that a lock may be held, renewals included. Defaults to 1 hour, and to 24 hours
+     *     for a scheduled method. A leader has no default limit.
      * @param holdAtLeast Minimum time that a lock stays taken, even if it is released sooner. At most the lease time.
      * @param renewal Whether to renew leases.
      * @param renewalInterval Time between renewals. Defaults to a third of the lease time.

@@ -30,6 +30,12 @@ public final class StartupException extends IllegalStateException {
         this.action = action;
     }
 
+    /** Reports a mistake whose message names the property and the fix. */
+    public static StartupException ofProperty(IllegalArgumentException mistake) {
+        String message = String.valueOf(mistake.getMessage());
+        return new StartupException(message, "Update your application's configuration.");
+    }
+
     public static StartupException unreachable(String reason, @Nullable Throwable cause) {
         String message = "the lock backend is unreachable: " + reason;
         return new StartupException(

@@ -17,7 +17,7 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Binds this library's properties without surrounding whitespace or a byte order mark, and warns about durations
+ * Binds this library's properties without surrounding whitespace or a byte order mark, and rejects durations
  * with a missing or misleading unit.
  */
 public final class StrippingBindHandler extends AbstractBindHandler {
@@ -40,7 +40,7 @@ public final class StrippingBindHandler extends AbstractBindHandler {
             ConfigurationPropertyName name, Bindable<?> target, BindContext context, Object result) {
         String typed = typedValue(name, context);
         if (result instanceof Duration) {
-            PropertyRule.missingUnit(name.toString(), typed).ifPresent(LOG::warn);
+            PropertyRule.requireUnit(name.toString(), typed);
         }
         Object value = result;
         if (isPadded(typed) && name.toString().equals("reactive-lock.idempotency.consumer")) {

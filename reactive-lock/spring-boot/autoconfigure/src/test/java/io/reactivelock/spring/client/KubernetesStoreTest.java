@@ -27,16 +27,21 @@ class KubernetesStoreTest {
                     RedisLockAutoConfiguration.class,
                     ReactiveLockAutoConfiguration.class))
             .withPropertyValues(
-                    "reactive-lock.store=kubernetes",
-                    "reactive-lock.redis.url=redis://127.0.0.1:" + Ports.free(),
-                    "reactive-lock.kubernetes.url=http://127.0.0.1:" + Ports.free());
+                    "reactive-lock.store=kubernetes", "reactive-lock.kubernetes.url=http://127.0.0.1:" + Ports.free());
 
     @Test
-    void thePropertyWinsOverRedis() {
+    void rejectsThePropertiesOfAnotherStore() {
         APPLICATION
-                .withPropertyValues("reactive-lock.kubernetes.namespace=shop")
-                .run(context ->
-                        assertThat(context).getBean(LockBackend.class).isInstanceOf(KubernetesLockBackend.class));
+                .withPropertyValues(
+                        "reactive-lock.kubernetes.namespace=shop",
+                        "reactive-lock.key-prefix=shop",
+                        "reactive-lock.redis.url=redis://127.0.0.1:" + Ports.free(),
+                        "reactive-lock.jdbc.sessions=")
+                .run(
+                        context -> assertThat(context)
+                                .getFailure()
+                                .hasMessageContaining(
+                                        "The lock store is kubernetes, which ignores reactive-lock.key-prefix and reactive-lock.redis.url. Remove"));
     }
 
     @Test

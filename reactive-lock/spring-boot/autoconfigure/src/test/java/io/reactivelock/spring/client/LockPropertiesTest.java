@@ -58,7 +58,9 @@ class LockPropertiesTest {
                     .usingRecursiveComparison()
                     .isEqualTo(LockClientOptions.defaults());
             LockProfiles profiles = context.getBean(LockProfiles.class);
-            assertThat(profiles.request("order:42")).isEqualTo(LockRequest.of("order:42"));
+            assertThat(profiles.request("order:42"))
+                    .isEqualTo(LockRequest.of("order:42").maxHold(Duration.ofHours(1)));
+            assertThat(profiles.withoutDefaultMaxHold().request("order:42")).isEqualTo(LockRequest.of("order:42"));
             assertThat(profiles.names()).isEmpty();
         });
         GUARD.run(context -> assertThat(context.getBean(FencingGuardOptions.class))
@@ -264,7 +266,8 @@ class LockPropertiesTest {
         redis.run(context -> {
             assertThat(context.getBean(LockClient.class).options().maxWaiters())
                     .isEqualTo(LockClientOptions.defaults().maxWaiters());
-            assertThat(context.getBean(LockProfiles.class).request("x")).isEqualTo(LockRequest.of("x"));
+            assertThat(context.getBean(LockProfiles.class).request("x"))
+                    .isEqualTo(LockRequest.of("x").maxHold(Duration.ofHours(1)));
         });
         GUARD.withPropertyValues("reactive-lock.fencing.grants=", "reactive-lock.fencing.lock-timeout=")
                 .run(context -> assertThat(context.getBean(FencingGuardOptions.class))

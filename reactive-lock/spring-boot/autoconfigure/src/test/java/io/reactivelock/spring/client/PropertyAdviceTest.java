@@ -43,15 +43,15 @@ class PropertyAdviceTest {
     @ParameterizedTest
     @ValueSource(strings = {"reactive-lock.lease-time", "reactiveLock.leaseTime", "reactive.lock.lease.time"})
     void suggestsTheGroupOfAMisplacedProperty(String name, CapturedOutput log) {
-        start("--" + name + "=5s");
+        assertThatRuntimeException().isThrownBy(() -> start("--" + name + "=5s"));
 
         assertThat(log).contains("Did you mean reactive-lock.defaults.lease-time?");
     }
 
     @Test
     void suggestsNoGroupForAnUnknownKey(CapturedOutput log) {
-        start("--reactive-lock.time=5s");
+        assertThatRuntimeException().isThrownBy(() -> start("--reactive-lock.time=5s"));
 
-        assertThat(log).contains("unknown property reactive-lock.time. Check its spelling");
+        assertThat(log).contains("does not know the property reactive-lock.time. Correct or remove it");
     }
 }

@@ -1,21 +1,22 @@
 package io.reactivelock.spring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.spring.LockProfiles;
-import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.StrippingBindHandler;
-import io.reactivelock.spring.locked.LockedAutoConfiguration;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
@@ -43,72 +44,53 @@ class PropertyWarningsTest {
                 .run(arguments);
     }
 
-    @Test
-    void warnsOnlyAboutUnknownKeysAndOmitsTheirValues(CapturedOutput log) {
-        start(
-                        Map.of(
-                                "REACTIVE_LOCK_KEY_PREFIX",
-                                "a",
-                                "REACTIVELOCK_CLIENT_MAXWAITERS",
-                                "5",
-                                "REACTIVELOCK_POSTGRES",
-                                "a",
-                                "REACTIVE_LOCK_REDIS_HOST",
-                                "a"),
-                        "--reactive-lock.redis.uri=redis://:s3cret@127.0.0.1:1",
-                        "--reactive-lock.lease-time=5s",
-                        "--management.endpoint.locks.role=OPS",
-                        "--reactiveLock.warmUpTimeout=5s",
-                        "--reactive-lock.profiles.jobs.lease-time=5s",
-                        "--reactive-lock.fencing.exclude[0]=a")
-                .close();
-
-        assertThat(Pattern.compile("unknown property (\\S+)\\.")
-                        .matcher(log.getAll())
-                        .results()
-                        .map(found -> found.group(1)))
-                .containsExactlyInAnyOrder(
-                        "reactive-lock.redis.uri",
-                        "reactive-lock.lease-time",
-                        "management.endpoint.locks.role",
-                        "reactive.lock.redis.host");
-        assertThat(log).doesNotContain("s3cret");
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            reactive-lock.redis.uri=s3cret         | Did you mean reactive-lock.redis.url?
+            reactive-lock.lease-time=5s            | Did you mean reactive-lock.defaults.lease-time?
+            reactive-lock.colour=s3cret            | does not know the property reactive-lock.colour
+            reactivelock.stor=memory               | Did you mean reactive-lock.store?
+            management.endpoint.locks.role=OPS     | Did you mean management.endpoint.locks.roles?
+            spring.reactive-lock.key-prefix=s3cret | Did you mean reactive-lock.key-prefix?
+            reactive-lock.client=s3cret            | reactive-lock.client is a group
+            reactive-lock.defaults.lease-time=30   | lease-time=30 has no unit
+            reactive-lock.defaults.max-hold=3M     | max-hold=3M means minutes, not months
+            """)
+    void aMistakeFailsStartupWithoutShowingASecret(String property, String message) {
+        assertThat(catchThrowable(() -> start(Map.of(), "--" + property)))
+                .hasStackTraceContaining(message)
+                .hasMessageNotContaining("s3cret");
     }
 
     @Test
-    void warnsAboutADurationWithoutAUnit(CapturedOutput log) {
-        start(
-                        Map.of(),
-                        "--reactive-lock.defaults.lease-time=30",
-                        "--reactive-lock.defaults.wait-time=20 ",
-                        "--reactive-lock.warm-up-timeout=5s",
-                        "--reactive-lock.client.max-waiters=5")
-                .close();
-
-        assertThat(log)
-                .containsOnlyOnce("lease-time=30 has no unit")
-                .containsOnlyOnce("wait-time=20 has no unit")
-                .doesNotContain("5s has no unit", "5 has no unit");
+    void rejectsAVariableThatResemblesAProperty() {
+        assertThatThrownBy(() -> start(Map.of("REACTIVE_LOCK_REDIS_URI", "redis://127.0.0.1:1")))
+                .hasMessageContaining("Did you mean reactive-lock.redis.url?");
     }
 
     @Test
-    void warnsAboutMonthsAValueForAGroupAndSpringsPrefix(CapturedOutput log) {
-        start(
-                        Map.of("REACTIVELOCK_MYSQL", "a"),
-                        "--reactive-lock.defaults.max-hold=3M",
-                        "--reactive-lock.defaults.lease-time=PT1M",
-                        "--reactive-lock.client=s3cret",
-                        "--reactive-lock.client.max-waiters=5",
-                        "--reactive-lock.fencing=",
-                        "--spring.reactive-lock.fencing.required=true")
-                .close();
+    void acceptsEverySpellingOfAPropertyAndTheVariablesOfOtherSoftware() {
+        Map<String, Object> variables = Map.of(
+                "REACTIVE_LOCK_KEY_PREFIX", "a",
+                "REACTIVELOCK_CLIENT_MAXWAITERS", "5",
+                "REACTIVELOCK_POSTGRES", "a",
+                "REACTIVELOCK_MYSQL", "a",
+                "REACTIVE_LOCK_PORT", "tcp://127.0.0.1:1",
+                "REACTIVE_LOCK_SERVICE_HOST", "127.0.0.1",
+                "REACTIVE_LOCK_REDIS_PORT", "tcp://127.0.0.1:1");
 
-        assertThat(log)
-                .containsOnlyOnce("means minutes, not months")
-                .containsOnlyOnce("ignores the value of")
-                .contains("max-hold=3M means", "value of reactive-lock.client.")
-                .contains("Did you mean reactive-lock.fencing.required?")
-                .doesNotContain("s3cret");
+        try (var context = start(
+                variables,
+                "--reactive-lock.store=memory",
+                "--reactiveLock.warmUpTimeout=5s",
+                "--reactive-lock.fencing.silence-limit=0",
+                "--reactive-lock.profiles.jobs.lease-time=PT1M",
+                "--reactive-lock.fencing=",
+                "--reactive-lock.fencing.required=true",
+                "--reactive-lock.fencing.exclude[0]=a",
+                "--reactivelock.seed=1")) {
+            assertThat(context.getBean(LockClient.class).options().maxWaiters()).isEqualTo(5);
+        }
     }
 
     @Test
@@ -124,8 +106,7 @@ class PropertyWarningsTest {
     }
 
     @Test
-    void readsAFileWithAByteOrderMarkAndLeavesOtherPropertiesAlone(@TempDir Path folder, CapturedOutput log)
-            throws IOException {
+    void readsAFileWithAByteOrderMarkAndLeavesOtherPropertiesAlone(@TempDir Path folder) throws IOException {
         Path file = Files.writeString(
                 folder.resolve("application.properties"),
                 "\uFEFFreactive-lock.store=Memory \r\nreactive-lock.defaults.lease-time=${shop.lease}\r\nshop.lease=7s \r\n");
@@ -139,23 +120,6 @@ class PropertyWarningsTest {
                             .get())
                     .isEqualTo("7s ");
         }
-        assertThat(log).doesNotContain("unknown property");
-    }
-
-    static class WithoutUnit {
-        @Locked(name = "item", leaseTime = "30", waitTime = "5s")
-        public void sell() {}
-    }
-
-    @Test
-    void warnsAboutAnAnnotationsDurationWithoutAUnit(CapturedOutput log) {
-        inMemory(LockedAutoConfiguration.class)
-                .withBean(WithoutUnit.class)
-                .run(context -> assertThat(context).hasNotFailed());
-
-        assertThat(log)
-                .containsOnlyOnce("WithoutUnit.sell: leaseTime=30 has no unit")
-                .doesNotContain("waitTime");
     }
 
     @Test

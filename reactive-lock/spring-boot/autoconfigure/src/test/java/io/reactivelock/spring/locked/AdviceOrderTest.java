@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
 import org.springframework.asm.ClassWriter;
 import org.springframework.asm.Opcodes;
@@ -18,14 +17,11 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionBuilder;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.Ordered;
 import org.springframework.retry.annotation.Backoff;
 import org.springframework.retry.annotation.RetryConfiguration;
 import org.springframework.retry.annotation.Retryable;
 
-@ExtendWith(OutputCaptureExtension.class)
 class AdviceOrderTest {
     static class Shop {
         @Retryable(backoff = @Backoff(delay = 1))
@@ -73,17 +69,15 @@ class AdviceOrderTest {
     }
 
     @Test
-    void warnsAtStartupIfRetriesRunInsideTheLock(CapturedOutput output) {
+    void keepsTheLeaseIfRetriesRunInsideTheLock() {
         lazyShop(Ordered.LOWEST_PRECEDENCE - 1).run(context -> {
-            assertThat(output).contains("Shop.sell] run inside the lock", "set @EnableRetry(order = 2147482646)");
-
             List<Long> tokens = tokensOfTwoTries(context.getBean(Shop.class));
             assertThat(tokens).containsExactly(tokens.get(0), tokens.get(0));
         });
     }
 
     @Test
-    void startsDespiteALazyBeanWithAMissingDependency(CapturedOutput output) throws IllegalAccessException {
+    void startsDespiteALazyBeanWithAMissingDependency() throws IllegalAccessException {
         ClassWriter bytes = new ClassWriter(0);
         String name = "io/reactivelock/spring/locked/OptionalClient";
         bytes.visit(Opcodes.V17, Opcodes.ACC_PUBLIC, name, null, "java/lang/Object", null);
@@ -97,17 +91,13 @@ class AdviceOrderTest {
                                 BeanDefinitionBuilder.rootBeanDefinition(optional)
                                         .setLazyInit(true)
                                         .getBeanDefinition()))
-                .run(context -> {
-                    assertThat(context).hasNotFailed();
-                    assertThat(output).contains("Shop.sell] run inside the lock");
-                });
+                .run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test
-    void takesTheLockAgainWithTheAdvisedOrder(CapturedOutput output) {
+    void takesTheLockAgainWithTheAdvisedOrder() {
         lazyShop(2147482646).run(context -> {
             assertThat(tokensOfTwoTries(context.getBean(Shop.class))).hasSize(2).doesNotHaveDuplicates();
-            assertThat(output).doesNotContain("run inside the lock");
         });
     }
 

@@ -225,14 +225,12 @@ class UnfencedMethodsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Tag("nightly")
-    void reportsAMethodThatNoProxiedInterfaceDeclares(boolean isLazy, CapturedOutput output) {
+    void reportsAMethodThatNoProxiedInterfaceDeclares(boolean isLazy) {
         String[] settings = {"spring.aop.proxy-target-class=false", "spring.main.lazy-initialization=" + isLazy};
         assertThatThrownBy(() -> shop.start(onJdbc(DemandingHidden.class), settings))
                 .hasStackTraceContaining("Demanding.sell: Spring proxies only the bean's interfaces");
-
-        shop.start(onJdbc(Hidden.class), settings);
-
-        assertThat(output.getAll()).containsOnlyOnce("$Hidden.sell: Spring proxies only the bean's interfaces");
+        assertThatThrownBy(() -> shop.start(onJdbc(Hidden.class), settings))
+                .hasStackTraceContaining("$Hidden.sell: Spring proxies only the bean's interfaces");
     }
 
     /** A bean that is a proxy of the JDK itself, as a mapper of MyBatis is. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.springframework.test.web.servlet.request.MockMvcRequestBuilders.get;
 
 import io.reactivelock.LockBackendException;
+import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.FencingGuardException;
 import java.io.EOFException;
@@ -42,6 +43,11 @@ class ProblemResolverTest {
         @GetMapping("/busy")
         String busy() {
             throw new LockTimeoutException("secret", Duration.ZERO, null);
+        }
+
+        @GetMapping("/long")
+        String tooLong() {
+            return LockRequest.of("secret".repeat(100)).name();
         }
 
         @GetMapping("/restart")
@@ -84,6 +90,19 @@ class ProblemResolverTest {
                     .doesNotContain("secret");
             assertThat(send(mvc, "/unknown").getContentAsString()).contains("urn:reactive-lock:outcome-unknown");
             assertThat(send(mvc, "/handled").getContentAsString()).isEqualTo("own");
+        });
+    }
+
+    @Test
+    void answersAKeyThatCannotBeALockNameWithBadRequest() {
+        application.run(context -> {
+            MockHttpServletResponse response =
+                    send(MockMvcBuilders.webAppContextSetup(context).build(), "/long");
+
+            assertThat(response.getStatus()).isEqualTo(400);
+            assertThat(response.getContentAsString())
+                    .contains("urn:reactive-lock:invalid-key")
+                    .doesNotContain("secret");
         });
     }
 

@@ -97,7 +97,7 @@ class BlockingFrameworkTest extends SpringFramework {
         @Locked(name = "job:sell", oncePerPeriod = true)
         @Transactional
         public void job() {
-            sell();
+            read().sold++;
         }
     }
 

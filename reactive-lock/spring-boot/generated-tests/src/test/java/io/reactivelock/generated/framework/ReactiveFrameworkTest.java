@@ -65,7 +65,7 @@ class ReactiveFrameworkTest extends SpringFramework {
         @Locked(name = "job:sell", oncePerPeriod = true)
         @Transactional
         public Mono<Void> job() {
-            return sell();
+            return database.sql("UPDATE stock SET sold = sold + 1").then();
         }
     }
 

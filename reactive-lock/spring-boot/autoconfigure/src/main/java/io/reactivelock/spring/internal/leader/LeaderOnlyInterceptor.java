@@ -39,7 +39,8 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
             return blocking.orEmpty(invokeBlocking(election, tracker, blocking, call));
         }
         ReactiveReturnType returnType = ReactiveReturnType.of(method);
-        Flux<Object> values = invokeReactive(election, () -> returnType.proceedMany(call, tracker));
+        Flux<Object> values = Mono.defer(() -> registry.join(election))
+                .thenMany(invokeReactive(election, () -> returnType.proceedMany(call, tracker)));
         return returnType.fromPublisher(returnType.isMultiValue() ? values : values.singleOrEmpty());
     }
 
@@ -47,12 +48,13 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
             String election, FenceUsageTracker tracker, BlockingReturnType returnType, ProxyMethodInvocation call)
             throws Throwable {
         boolean isNested = HeldLock.current(election).isPresent();
+        BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
+        BlockingCalls.awaitUninterruptibly(registry.join(election));
         LeaderTerm.Call entered = registry.enter(election, isNested);
         if (entered == null) {
             return Optional.empty();
         }
         try {
-            BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
             BlockingCalls.awaitUninterruptibly(entered.fencesAdvanced());
             return entered.lease().isValid()
                     ? beans.getBean(LockedMethodInterceptor.BLOCKING_CLIENT, BlockingLockClient.class)

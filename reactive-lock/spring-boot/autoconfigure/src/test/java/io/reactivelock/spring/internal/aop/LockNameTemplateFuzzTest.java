@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
+import io.reactivelock.shared.internal.InvalidKeyException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
@@ -106,15 +107,10 @@ class LockNameTemplateFuzzTest {
 
     private String name(String text, String id) {
         LockNameTemplate template = LockNameTemplate.parse(text, method);
-        template.findUnevaluatedParameter()
-                .ifPresent(warning -> assertThat(warning).hasSizeLessThan(LONGEST_MESSAGE));
-        return template.evaluate(
-                "shop",
-                new @Nullable Object[] {id, 7, Map.of("k", "v"), null},
-                (context, bean) -> {
-                    throw new AccessException("no bean '" + bean + "'");
-                },
-                () -> {});
+        template.rejectUnevaluatedParameter();
+        return template.evaluate("shop", new @Nullable Object[] {id, 7, Map.of("k", "v"), null}, (context, bean) -> {
+            throw new AccessException("no bean '" + bean + "'");
+        });
     }
 
     private String pick(List<String> pieces) {
@@ -150,7 +146,8 @@ class LockNameTemplateFuzzTest {
                 assertThat(name(text, "42")).isNotNull();
                 names++;
             } catch (RuntimeException e) {
-                assertThat(e).as("seed %d: %s", SEED, text).isExactlyInstanceOf(IllegalArgumentException.class);
+                assertThat(e).as("seed %d: %s", SEED, text).isInstanceOf(IllegalArgumentException.class);
+                assertThat(e.getClass()).isIn(IllegalArgumentException.class, InvalidKeyException.class);
                 assertThat(e.getMessage())
                         .as("seed %d: %s", SEED, text)
                         .containsAnyOf("lock name", "the expression uses")
@@ -185,7 +182,7 @@ class LockNameTemplateFuzzTest {
     void passesOnAnExceptionOfTheApplication() {
         LockNameTemplate template = LockNameTemplate.parse("#{@tenants.current()}", method);
         assertThatIllegalStateException()
-                .isThrownBy(() -> template.evaluate("shop", new Object[4], (context, bean) -> new Tenants(), () -> {}))
+                .isThrownBy(() -> template.evaluate("shop", new Object[4], (context, bean) -> new Tenants()))
                 .withMessage("no tenant");
     }
 

@@ -12,6 +12,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.Locked.Fencing;
 import io.reactivelock.spring.Locked.OnBusy;
@@ -26,7 +27,6 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -35,10 +35,9 @@ import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.boot.diagnostics.FailureAnalyzer;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
+import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.publisher.ConnectableFlux;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -133,22 +132,78 @@ class LockedChecksTest {
         }
     }
 
-    /** Has names that look like expressions but are plain text. */
-    static class NotComputed {
+    static class Braces {
         @Locked("item:{id}")
-        public Mono<String> braces(String id) {
-            return leaseName();
-        }
+        public void buy(String id) {}
+    }
 
+    static class BareExpression {
         @Locked("'item:' + id")
-        public Mono<String> expression(String id) {
+        public void buy(String id) {}
+    }
+
+    static class HashTags {
+        @Locked("{slot}:item:#{#id}")
+        public Mono<String> constant(String id) {
             return leaseName();
         }
 
-        @Locked("{slot}:item:#{#id}")
-        public Mono<String> meant(String id) {
+        @Locked("{order}:#{#order}")
+        public Mono<String> likeTheParameter(String order) {
             return leaseName();
         }
+    }
+
+    public record Cart(List<String> skus) {}
+
+    static class JoinedParameter {
+        @Locked("item:#{#skus}")
+        public void buy(String... skus) {}
+    }
+
+    static class JoinedProperty {
+        @Locked("#{'item:' + cart.skus}")
+        public void buy(Cart cart) {}
+    }
+
+    static class JoinedProjection {
+        @Locked("item:#{#carts.![skus[0]]}")
+        public void buy(List<Cart> carts) {}
+    }
+
+    static class NoUnit {
+        @Locked(name = "a", holdAtLeast = "20")
+        public void buy() {}
+    }
+
+    static class Months {
+        @Locked(name = "a", maxHold = "30M")
+        public void buy() {}
+    }
+
+    static class JobOnEachInstance {
+        @Scheduled(cron = "0 0 3 * * *")
+        @Locked("a")
+        public void report() {}
+    }
+
+    static class PlainJobs {
+        @Scheduled(cron = "0 0 3 * * *")
+        @Locked(name = "a", holdAtLeast = "20s")
+        public void held() {}
+
+        @Scheduled(cron = "-")
+        @Locked("b")
+        public void disabled() {}
+
+        @Scheduled(fixedDelay = 1000)
+        @Locked("c")
+        public void polling() {}
+
+        @Scheduled(cron = "0 0 3 * * *")
+        @LeaderOnly("leader")
+        @Locked("d")
+        public void led() {}
     }
 
     static class Unparsable {
@@ -266,6 +321,14 @@ class LockedChecksTest {
                 Arguments.of(new Unparsable(), "the lock name cannot be parsed"),
                 Arguments.of(
                         new NotATemplate(), "'#id' is plain text in this lock name and is not evaluated; write #{#id}"),
+                Arguments.of(new Braces(), "'id' is plain text in this lock name, so calls with different values"),
+                Arguments.of(new BareExpression(), "write #{#id} to lock each value"),
+                Arguments.of(new JoinedParameter(), "add each = true"),
+                Arguments.of(new JoinedProperty(), "add each = true"),
+                Arguments.of(new JoinedProjection(), "add each = true"),
+                Arguments.of(new NoUnit(), "holdAtLeast=20 has no unit"),
+                Arguments.of(new Months(), "maxHold=30M means minutes, not months"),
+                Arguments.of(new JobOnEachInstance(), "would run once on each instance; add oncePerPeriod = true"),
                 Arguments.of(new BadName(), "no control characters"),
                 Arguments.of(new NoProperty(), "no.such.property"),
                 Arguments.of(new NoWait(), "@Locked(onBusy = Locked.OnBusy.SKIP) or FAIL"),
@@ -322,20 +385,17 @@ class LockedChecksTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    @DisplayName("warns if a name mentions a parameter as plain text, and leaves the name unchanged")
-    void warnsOfAParameterInPlainText(CapturedOutput output) {
-        withLocks().withBean(NotComputed.class).run(context -> {
-            NotComputed bean = context.getBean(NotComputed.class);
-            assertThat(bean.braces("a").block(PATIENCE)).isEqualTo("item:{id}");
-            assertThat(bean.expression("a").block(PATIENCE)).isEqualTo("'item:' + id");
-            assertThat(bean.meant("a").block(PATIENCE)).isEqualTo("{slot}:item:a");
+    void acceptsBracesAsAHashTag() {
+        withLocks().withBean(HashTags.class).run(context -> {
+            HashTags bean = context.getBean(HashTags.class);
+            assertThat(bean.constant("a").block(PATIENCE)).isEqualTo("{slot}:item:a");
+            assertThat(bean.likeTheParameter("a").block(PATIENCE)).isEqualTo("{order}:a");
         });
-        assertThat(output)
-                .containsOnlyOnce("NotComputed.braces: 'id' is plain text")
-                .containsOnlyOnce("NotComputed.expression: 'id' is plain text")
-                .contains("write #{#id}")
-                .doesNotContain("NotComputed.meant");
+    }
+
+    @Test
+    void acceptsJobsThatOtherInstancesDoNotRepeat() {
+        withLocks().withBean(PlainJobs.class).run(context -> assertThat(context).hasNotFailed());
     }
 
     @Test

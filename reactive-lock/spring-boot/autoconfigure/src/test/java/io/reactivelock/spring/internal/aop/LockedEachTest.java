@@ -31,10 +31,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ApplicationContext;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -75,7 +72,7 @@ class LockedEachTest {
         public void one(Object sku) {}
 
         @Locked("#{'sum:' + #parts}")
-        public void added(List<String> parts) {}
+        public void added(Object parts) {}
 
         @Locked("key:#{T(String).join(',', #parts)}")
         public void composite(List<String> parts) {}
@@ -189,27 +186,26 @@ class LockedEachTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void keepsTheJoinedNameWithoutEachAndWarnsOnce(CapturedOutput output) {
+    void rejectsACollectionOfAnUndeclaredTypeWithoutEach() {
         shop.run(context -> {
             Shop bean = context.getBean(Shop.class);
 
             bean.one("a");
             bean.one(new byte[] {1, 2});
             bean.composite(List.of("a", "b"));
-            assertThat(output).doesNotContain("each = true");
 
-            bean.one(List.of("a", "b"));
-            bean.one(new long[] {3, 4});
-            bean.added(List.of("a", "b"));
-
-            assertThat(output.getAll().lines().filter(line -> line.contains("add each = true")))
-                    .satisfiesExactly(
-                            first -> assertThat(first).contains("Shop.one"),
-                            second -> assertThat(second).contains("Shop.added"));
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> bean.one(List.of("a", "b")))
+                    .withMessageContaining("add each = true");
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> bean.one(new long[] {3, 4}))
+                    .withMessageContaining("add each = true");
+            assertThatIllegalArgumentException()
+                    .isThrownBy(() -> bean.added(List.of("a", "b")))
+                    .withMessageContaining("add each = true");
             assertThat(events(context))
                     .extracting(event -> event.substring("granted ".length(), event.indexOf(" in ")))
-                    .containsExactly("item:a", "item:1,2", "key:a,b", "item:a,b", "item:3,4", "sum:a,b");
+                    .containsExactly("item:a", "item:1,2", "key:a,b");
         });
     }
 

@@ -141,7 +141,8 @@ class LockedTest {
         }
 
         /** Uses parameters as properties. A property of the root hides a parameter of the same name. */
-        @Locked("item:#{item.id}:#{sizes[0]}:#{ {item.id}.![toUpperCase() + length()] }:#{method.name}:#{args.length}")
+        @Locked(
+                "item:#{item.id}:#{sizes[0]}:#{ {item.id}.![toUpperCase() + length()][0] }:#{method.name}:#{args.length}")
         Mono<String> properties(Item item, List<Integer> sizes, String method) {
             return leaseName();
         }

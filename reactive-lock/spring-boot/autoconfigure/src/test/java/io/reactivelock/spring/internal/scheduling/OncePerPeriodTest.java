@@ -37,6 +37,7 @@ import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -59,6 +60,8 @@ import org.springframework.context.annotation.AnnotationConfigApplicationContext
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
 import org.springframework.core.env.MapPropertySource;
+import org.springframework.resilience.annotation.EnableResilientMethods;
+import org.springframework.resilience.annotation.Retryable;
 import org.springframework.scheduling.annotation.EnableScheduling;
 import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.publisher.Flux;
@@ -329,6 +332,51 @@ class OncePerPeriodTest {
                 .contains("Unfinished.reactive failed with java.lang.IllegalStateException: no ink")
                 .contains("Unfinished.endless was cancelled")
                 .doesNotContain("Unfinished.succeeds"));
+    }
+
+    /** The first two attempts of each job fail. */
+    @Retryable(delay = 1)
+    static class Retried extends Job {
+        private final AtomicInteger attempts = new AtomicInteger();
+
+        @Scheduled(cron = "${cron}", zone = "UTC")
+        @Locked(name = "blocking", oncePerPeriod = true)
+        public void blocking() {
+            attempt();
+        }
+
+        @Scheduled(cron = "${cron}", zone = "UTC")
+        @Locked(name = "reactive", oncePerPeriod = true)
+        public Mono<Void> reactive() {
+            return Mono.fromRunnable(this::attempt);
+        }
+
+        private void attempt() {
+            recorder.accept("job");
+            if (attempts.incrementAndGet() < 3) {
+                throw new IllegalStateException("the partner is busy");
+            }
+        }
+    }
+
+    @EnableResilientMethods
+    @Import(Retried.class)
+    static class Retries {}
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    @DisplayName("I11: a retry annotation repeats a failed run, but not one that has succeeded")
+    void aRetryAnnotationRepeatsAFailedRun(boolean isBlocking) {
+        Retried first = start(Retries.class).getBean(Retried.class);
+        Retried second = start(Retries.class).getBean(Retried.class);
+        Consumer<Retried> trigger =
+                isBlocking ? Retried::blocking : job -> job.reactive().block(PATIENCE);
+
+        trigger.accept(first);
+        assertThat(runs("job")).hasSize(3);
+        trigger.accept(first);
+        trigger.accept(second);
+        assertThat(runs("job")).hasSize(3);
     }
 
     @Test

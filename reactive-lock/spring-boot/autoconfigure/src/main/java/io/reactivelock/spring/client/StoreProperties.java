@@ -1,0 +1,52 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.shared.internal.PropertyRules;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.StartupException;
+import io.reactivelock.spring.internal.StrippingBindHandler;
+import java.lang.reflect.Method;
+import java.util.Map;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.beans.factory.support.RootBeanDefinition;
+import org.springframework.boot.context.properties.bind.Binder;
+import org.springframework.core.env.Environment;
+
+/**
+ * Fails startup if the application sets a property that its lock store ignores. Locks in memory are exempt, because
+ * tests use them with the settings of production. So is the application's own backend, which may read any property.
+ */
+final class StoreProperties {
+    /** The names of the stores in their properties, by the class of the backend, which may be absent. */
+    private static final Map<String, String> STORES = Map.of(
+            "RedisLockBackend", "redis",
+            "PostgresLockBackend", "postgresql",
+            "MySqlLockBackend", "mysql",
+            "JdbcLockBackend", "jdbc",
+            "KubernetesLockBackend", "kubernetes");
+
+    private StoreProperties() {}
+
+    static void rejectIgnored(ConfigurableListableBeanFactory beans, String name, LockBackend backend) {
+        String store = STORES.get(backend.getClass().getSimpleName());
+        if (store == null || !isAutoConfigured(beans, name)) {
+            return;
+        }
+        Binder binder = StrippingBindHandler.binder(beans.getBean("environment", Environment.class));
+        try {
+            PropertyRules.rejectOtherStores(
+                    store,
+                    key -> !binder.bind(key, String.class).orElseGet(() -> "").isEmpty());
+        } catch (IllegalArgumentException e) {
+            throw StartupException.ofProperty(e);
+        }
+    }
+
+    private static boolean isAutoConfigured(ConfigurableListableBeanFactory beans, String name) {
+        Method factory = beans.containsBeanDefinition(name)
+                        && beans.getMergedBeanDefinition(name) instanceof RootBeanDefinition definition
+                ? definition.getResolvedFactoryMethod()
+                : null;
+        return factory != null
+                && factory.getDeclaringClass().getName().matches("io\\.reactivelock\\..*AutoConfiguration(\\$.*)?");
+    }
+}
