@@ -84,7 +84,7 @@ class HotRowTest {
         assertThat(database.number("SELECT amount FROM balance WHERE resource = 'hot'"))
                 .isEqualTo(9L * WRITES);
         // The table has 65 fences and the floor. Only the repeated advances have updated a fence row.
-        database.await("SELECT (n_tup_ins = 66)::int::bigint" + STATISTICS, 1);
+        database.await("SELECT (n_live_tup = 66 AND n_tup_upd >= 11)::int::bigint" + STATISTICS, 1);
         assertThat(statistic("n_tup_upd")).isEqualTo(11);
     }
 
@@ -100,7 +100,7 @@ class HotRowTest {
                 "hot row, %,d advances: %d %% in place, %,d dead rows, table of %,d bytes%n",
                 ADVANCES, hot, statistic("n_dead_tup"), bytes);
         assertThat(hot).isGreaterThan(95);
-        assertThat(bytes).isLessThan(20 * 8_192);
+        assertThat(bytes).isLessThan((32 + 20) * 8_192); // the script creates 32 pages
     }
 
     private long statistic(String column) {

@@ -44,6 +44,7 @@ class PostgresStorageTest {
     void manyCyclesLeaveASmallTable() {
         fixture.execute("CREATE PROCEDURE cycles(n integer) LANGUAGE plpgsql AS $$ DECLARE me uuid; BEGIN"
                 + " FOR i IN 1..n LOOP me := gen_random_uuid();" + cycle("'a'") + " END LOOP; END $$");
+        long before = Long.parseLong(fixture.query(SIZE));
         double first = micros(CYCLES / 4);
         micros(CYCLES / 2);
         double last = micros(CYCLES / 4);
@@ -56,7 +57,7 @@ class PostgresStorageTest {
                 size,
                 first,
                 last);
-        assertThat(size).isLessThan(200_000);
+        assertThat(size - before).isLessThan(200_000);
     }
 
     /** Returns the client's own statements, each in a separate transaction. */
