@@ -27,9 +27,11 @@ import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
  *
  * <pre>{@code
  * DynamoFencingGuard guard = DynamoFencingGuard.create(client, "stock", "sku");
- * guard.withLock(locks, LockRequest.of("item:42"), lease -> guard.update(update -> update
- *                 .updateExpression("SET units = :left")
- *                 .expressionAttributeValues(Map.of(":left", AttributeValue.fromN("6")))))
+ * guard.withLock(locks, LockRequest.of("item:42"), lease -> guard.get()
+ *                 .map(item -> Long.parseLong(item.get("units").n()) - 1)
+ *                 .flatMap(left -> guard.update(update -> update
+ *                         .updateExpression("SET units = :left")
+ *                         .expressionAttributeValues(Map.of(":left", AttributeValue.fromN(left.toString()))))))
  *         .block();
  * }</pre>
  *
@@ -101,6 +103,31 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
     public static DynamoFencingGuard create(
             DynamoDbAsyncClient client, String table, String key, FencingGuardOptions options) {
         return new DynamoFencingGuard(client, table, key, options);
+    }
+
+    /**
+     * Reads an item with strong consistency, so that a holder that has advanced sees all writes of earlier holders. The
+     * SDK's default read can miss them. The call checks no token, and errors of the SDK pass through.
+     *
+     * @param resource the value of the item's partition key
+     * @return the item's attributes, including those of the fence, or empty if there is no item
+     */
+    public Mono<Map<String, AttributeValue>> get(String resource) {
+        Objects.requireNonNull(resource, "resource");
+        return Mono.fromFuture(() -> client.getItem(request -> request.tableName(table)
+                        .key(Map.of(key, AttributeValue.fromS(resource)))
+                        .overrideConfiguration(limited(NO_OVERRIDES))
+                        .consistentRead(true)))
+                .mapNotNull(response -> response.item().isEmpty() ? null : response.item());
+    }
+
+    /**
+     * Calls {@link #get(String)} with the name of the lease in the Reactor Context.
+     *
+     * @return the item's attributes, including those of the fence, or empty if there is no item
+     */
+    public Mono<Map<String, AttributeValue>> get() {
+        return withCurrentLease(lease -> get(lease.name()));
     }
 
     /**
@@ -201,11 +228,7 @@ public final class DynamoFencingGuard extends RecordFencingGuard {
 
     @Override
     protected Mono<StoredFence> read(String resource) {
-        return Mono.fromFuture(() -> client.getItem(request -> request.tableName(table)
-                        .key(Map.of(key, AttributeValue.fromS(resource)))
-                        .overrideConfiguration(limited(NO_OVERRIDES))
-                        .consistentRead(true)))
-                .mapNotNull(response -> fence(response.item()));
+        return get(resource).mapNotNull(DynamoFencingGuard::fence);
     }
 
     private AwsRequestOverrideConfiguration limited(AwsRequestOverrideConfiguration request) {

@@ -3,9 +3,11 @@
  *
  * <pre>{@code
  * DynamoFencingGuard guard = DynamoFencingGuard.create(client, "stock", "sku");
- * guard.withLock(locks, LockRequest.of("item:42"), lease -> guard.update(update -> update
- *                 .updateExpression("SET units = :left")
- *                 .expressionAttributeValues(Map.of(":left", AttributeValue.fromN("6")))))
+ * guard.withLock(locks, LockRequest.of("item:42"), lease -> guard.get()
+ *                 .map(item -> Long.parseLong(item.get("units").n()) - 1)
+ *                 .flatMap(left -> guard.update(update -> update
+ *                         .updateExpression("SET units = :left")
+ *                         .expressionAttributeValues(Map.of(":left", AttributeValue.fromN(left.toString()))))))
  *         .block();
  * }</pre>
  */

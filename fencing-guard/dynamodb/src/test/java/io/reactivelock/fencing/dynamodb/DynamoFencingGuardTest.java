@@ -14,6 +14,7 @@ import io.reactivelock.testservers.OptionalServerExtension;
 import java.net.URI;
 import java.time.Duration;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -34,6 +35,7 @@ import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.ConditionalCheckFailedException;
 import software.amazon.awssdk.services.dynamodb.model.DynamoDbException;
+import software.amazon.awssdk.services.dynamodb.model.GetItemRequest;
 import software.amazon.awssdk.services.dynamodb.model.UpdateItemRequest;
 
 @Tag("full")
@@ -43,6 +45,7 @@ class DynamoFencingGuardTest implements RecordGuardContract {
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
 
     private static final Map<String, Duration> LIMITS = new ConcurrentHashMap<>();
+    private static final Map<String, Boolean> CONSISTENT_READS = new ConcurrentHashMap<>();
 
     private static DynamoDbAsyncClient client;
     private static DynamoFencingGuard guard;
@@ -50,7 +53,7 @@ class DynamoFencingGuardTest implements RecordGuardContract {
     @BeforeAll
     static void connect() {
         client = DynamoTable.client(
-                URI.create(OptionalServer.DYNAMODB.address()), it -> it.addExecutionInterceptor(new LimitRecorder()));
+                URI.create(OptionalServer.DYNAMODB.address()), it -> it.addExecutionInterceptor(new RequestRecorder()));
         DynamoTable.create(client);
         guard = DynamoFencingGuard.create(client, TABLE, "id");
     }
@@ -130,9 +133,24 @@ class DynamoFencingGuardTest implements RecordGuardContract {
                 .block(PATIENCE);
     }
 
-    private static final class LimitRecorder implements ExecutionInterceptor {
+    @Test
+    void readsAnItemConsistently() {
+        String resource = "item:" + UUID.randomUUID();
+        assertThat(guard.get(resource).blockOptional(PATIENCE)).isEmpty();
+        overwrite(resource, "one").block(PATIENCE);
+
+        assertThat(guard.get(resource).block(PATIENCE)).containsEntry("content", AttributeValue.fromS("one"));
+        assertThat(CONSISTENT_READS).containsEntry(resource, true);
+    }
+
+    private static final class RequestRecorder implements ExecutionInterceptor {
         @Override
         public void beforeExecution(Context.BeforeExecution context, ExecutionAttributes attributes) {
+            if (context.request() instanceof GetItemRequest get) {
+                get.key()
+                        .values()
+                        .forEach(key -> CONSISTENT_READS.put(key.s(), Boolean.TRUE.equals(get.consistentRead())));
+            }
             if (context.request() instanceof UpdateItemRequest update) {
                 update.overrideConfiguration()
                         .flatMap(it -> it.apiCallTimeout())
