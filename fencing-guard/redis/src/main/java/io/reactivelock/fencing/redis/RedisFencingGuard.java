@@ -10,18 +10,18 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.RecordFencingGuard;
+import io.reactivelock.fencing.internal.cleanup.CleanupRules;
+import io.reactivelock.fencing.internal.cleanup.FenceRefresh;
 import io.reactivelock.shared.internal.Texts;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * A fencing guard that rejects writes of stale holders to a Redis key. The resource is the key. Its fence is a second
@@ -40,72 +40,27 @@ import reactor.util.Loggers;
  * <p>In a Cluster, a key with a closing brace needs a hash tag. The keys {@code a} and <code>{a}</code> share one fence,
  * so an advance of {@code a} fails once <code>{a}</code> has advanced. Both failures are permanent.
  *
+ * <p>A fence with a timestamp as its token expires after the {@linkplain FencingGuardOptions#cleanupAge(Duration)
+ * cleanup age} without use, unless the server could then evict it.
+ *
  * <p>Lettuce sends a command again if its reply is lost with the connection. The guard then runs no script of {@link
  * #eval} again, and reports each failure as an unknown outcome. It cannot see these repeats through a wrapper of
- * Lettuce's commands: a script can then run twice, and every failed write has an unknown outcome.
+ * Lettuce's commands, so it then rejects {@code eval}, and every failed write has an unknown outcome.
  *
  * <p>Thread-safe. The guard neither closes nor replaces the connection. See {@code docs/fencing-other-stores.md}.
  */
 public final class RedisFencingGuard extends RecordFencingGuard {
-    private static final Logger LOG = Loggers.getLogger(RedisFencingGuard.class);
-    private static final AtomicBoolean WARNED_OF_WRAPPER = new AtomicBoolean();
-
-    /** The scripts add a text to this code: Redis 7 and Valkey put ERR before an error of one word. */
-    private static final String REFUSED = "FENCED";
-
-    private static final String READ = "return redis.call('GET', KEYS[1])";
-
     /** Errors that precede a script's first write. Redis 6 puts the place in the script before the code. */
     private static final Pattern TRANSIENT = Pattern.compile(
             "(?:ERR .*@user_script: ?\\d+: -)?(?:READONLY|LOADING|BUSY|MASTERDOWN|NOREPLICAS|MISCONF|OOM|CLUSTERDOWN|TRYAGAIN) ");
-
-    /** Refuses a token below the fence. Compares strings of digits, because Lua numbers are not exact above 2^53. */
-    private static final String COMPARE = """
-            local fence, token, holder = redis.call('GET', KEYS[1]), ARGV[1], ARGV[2]
-            local last, owner = string.match(fence or '', '^(%d+) (%x+)$')
-            if fence and not last then
-              return redis.error_reply('FOREIGNKEY the fence key holds a foreign value')
-            elseif fence and (#token < #last or #token == #last and token < last) then
-              return redis.error_reply('FENCED the token is stale')
-            end
-            """;
-
-    private static final String ADVANCE = COMPARE + """
-            if token == last and holder ~= owner then
-              return redis.error_reply('FENCED the token is stale')
-            end
-            redis.call('SET', KEYS[1], token .. ' ' .. holder)
-            """;
-
-    /** KEYS[2] is the marker. */
-    private static final String ADVANCE_BRACED = ADVANCE + "redis.call('SET', KEYS[2], 'braced')";
-
-    private static final String ADVANCE_UNTAGGED = """
-            if redis.call('GET', KEYS[2]) == 'braced' then
-              return redis.error_reply('FOREIGNKEY the keys x and {x} share one fence, which {x} uses; rename one key')
-            end
-            """ + ADVANCE;
-
-    private static final String SET = "return redis.call('SET', KEYS[1], ARGV[1], 'KEEPTTL')";
-
-    private static final String REPLACE = COMPARE + """
-            if not fence then
-              return redis.error_reply('FENCED the key has no fence')
-            end
-            redis.call('SET', KEYS[1], token .. ' ' .. holder)
-            """;
-
-    /** Runs before the user's script, and removes the guard's key and argument from KEYS and ARGV. */
-    private static final String CHECK = """
-            if redis.call('GET', table.remove(KEYS)) ~= table.remove(ARGV) then
-              return redis.error_reply('FENCED the token is stale')
-            end
-            """;
 
     private final RedisScriptingReactiveCommands<String, String> commands;
 
     /** Null if the commands are a wrapper. */
     private final @Nullable ScriptSender sender;
+
+    private final Duration cleanupAge;
+    private final FenceRefresh refresh;
 
     private RedisFencingGuard(RedisScriptingReactiveCommands<String, String> commands, FencingGuardOptions options) {
         super(options);
@@ -113,12 +68,12 @@ public final class RedisFencingGuard extends RecordFencingGuard {
         this.sender = commands instanceof AbstractRedisReactiveCommands<String, String> lettuce
                 ? new ScriptSender(lettuce)
                 : null;
-        if (sender == null && !WARNED_OF_WRAPPER.getAndSet(true)) {
-            LOG.warn(
-                    "A script of RedisFencingGuard can run twice after a reconnect, because {} is no class of Lettuce;"
-                            + " pass connection.reactive()",
-                    commands.getClass().getName());
-        }
+        this.cleanupAge = options.cleanupAge().orElse(CleanupRules.DEFAULT_AGE);
+        this.refresh = new FenceRefresh(
+                options,
+                (tokens, minAge) -> Flux.fromIterable(tokens)
+                        .concatMapDelayError(this::extend)
+                        .then());
     }
 
     /**
@@ -137,7 +92,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
      *
      * @param commands {@code connection.reactive()} of a standalone server, a master or a Cluster; the guard does not
      *     close the connection
-     * @param options the number of grants that {@code withLock} tries, and the observer; the timeouts are ignored
+     * @param options the number of grants, the cleanup age and the observer; the timeouts are ignored
      * @return the guard
      */
     public static RedisFencingGuard create(
@@ -155,7 +110,8 @@ public final class RedisFencingGuard extends RecordFencingGuard {
      * @return a Mono that completes when the value is written
      */
     public Mono<Void> set(String key, FencingToken token, String value) {
-        return write(key, token, SET, true, ScriptOutputType.STATUS, value).then();
+        return write(key, token, FenceScripts.SET, true, ScriptOutputType.STATUS, value)
+                .then();
     }
 
     /**
@@ -170,7 +126,8 @@ public final class RedisFencingGuard extends RecordFencingGuard {
 
     /**
      * Checks the fence and runs a script on the key, atomically. The holder must have advanced. The script runs at
-     * most once. After an unknown outcome, read the key before you repeat the call.
+     * most once. After an unknown outcome, read the key before you repeat the call. On a wrapper of Lettuce's commands,
+     * the call fails as permanent.
      *
      * @param key the key, which is the resource; {@code KEYS[1]} in the script
      * @param token the lease's fencing token
@@ -181,7 +138,14 @@ public final class RedisFencingGuard extends RecordFencingGuard {
      * @return the script's result, or empty for nil
      */
     public <T> Mono<T> eval(String key, FencingToken token, String script, ScriptOutputType type, String... arguments) {
-        return write(key, token, script, false, Objects.requireNonNull(type, "type"), arguments);
+        Mono<T> write = write(key, token, script, false, Objects.requireNonNull(type, "type"), arguments);
+        return sender != null
+                ? write
+                : Mono.error(() -> new FencingGuardException(
+                        Kind.PERMANENT,
+                        "eval could run its script twice after a reconnect, because "
+                                + commands.getClass().getName() + " is no class of Lettuce; pass connection.reactive()",
+                        null));
     }
 
     private <T> Mono<T> write(
@@ -192,44 +156,63 @@ public final class RedisFencingGuard extends RecordFencingGuard {
             ScriptOutputType type,
             String... arguments) {
         String[] keys = {key, FenceKeys.fence(key)};
-        String[] values = Stream.concat(Stream.of(arguments), Stream.of(token.value() + " " + token.holder()))
+        String[] values = Stream.concat(Stream.of(arguments), Stream.of(ttlMillis(token.value()), stored(token)))
                 .toArray(String[]::new);
         Flux<T> sent = sender == null
-                ? commands.<T>eval(CHECK + script, type, keys, values).onErrorMap(ScriptSender::unknown)
-                : sender.eval(CHECK + script, repeatable, type, keys, values);
+                ? commands.<T>eval(FenceScripts.CHECK + script, type, keys, values)
+                        .onErrorMap(ScriptSender::unknown)
+                : sender.eval(FenceScripts.CHECK + script, repeatable, type, keys, values);
         return guarded(key, token, explained(key, sent).next());
     }
 
     @Override
     protected Mono<Void> raise(String key, FencingToken token) {
+        refresh.start();
         StoredFence fence = new StoredFence(token.value(), token.holder().toString());
         if (FenceKeys.isBraced(key)) {
-            return store(ADVANCE_BRACED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key));
+            return store(FenceScripts.ADVANCE_BRACED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key));
         }
         if (FenceKeys.hasHashTag(key)) {
-            return store(ADVANCE, key, fence, FenceKeys.fence(key));
+            return store(FenceScripts.ADVANCE, key, fence, FenceKeys.fence(key));
         }
         // With the key itself, a Cluster already rejects the advance if the fence has another slot.
-        return store(ADVANCE_UNTAGGED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key), key);
+        return store(FenceScripts.ADVANCE_UNTAGGED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key), key);
     }
 
     @Override
     protected Mono<Void> replaceFence(String key, StoredFence fence) {
-        return store(REPLACE, key, fence, FenceKeys.fence(key));
+        return store(FenceScripts.REPLACE, key, fence, FenceKeys.fence(key));
     }
 
     /** A wrapper's refusal stays one: a higher fence has replaced any effect, and {@code withLock} needs its token. */
     private Mono<Void> store(String script, String key, StoredFence fence, String... keys) {
-        String[] values = {String.valueOf(fence.token()), fence.holder()};
+        String[] values = {String.valueOf(fence.token()), fence.holder(), ttlMillis(fence.token())};
         Flux<String> sent = sender == null
                 ? commands.<String>eval(script, ScriptOutputType.STATUS, keys, values)
-                        .onErrorMap(e -> !hasCode(e, REFUSED), ScriptSender::unknown)
+                        .onErrorMap(e -> !hasCode(e, FenceScripts.REFUSED), ScriptSender::unknown)
                 : sender.eval(script, true, ScriptOutputType.STATUS, keys, values);
         return explained(key, sent).then();
     }
 
+    /** Extends the fence of a lease's own name, if it has that token and an expiry. */
+    private Mono<Void> extend(FencingToken token) {
+        String[] keys = {FenceKeys.fence(Objects.requireNonNull(token.lock()))};
+        return commands.eval(
+                        FenceScripts.EXTEND, ScriptOutputType.INTEGER, keys, ttlMillis(token.value()), stored(token))
+                .then();
+    }
+
+    /** Returns 0 for a fence that must not expire. */
+    private String ttlMillis(long token) {
+        return String.valueOf(CleanupRules.isTimestamp(token) ? cleanupAge.toMillis() : 0);
+    }
+
+    private static String stored(FencingToken token) {
+        return token.value() + " " + token.holder();
+    }
+
     private static <T> Flux<T> explained(String key, Flux<T> sent) {
-        return sent.onErrorResume(e -> hasCode(e, REFUSED), e -> refused())
+        return sent.onErrorResume(e -> hasCode(e, FenceScripts.REFUSED), e -> refused())
                 .onErrorMap(
                         e -> hasCode(e, "CROSSSLOT") || hasCode(e, "ERR CROSSSLOT"),
                         e -> new FencingGuardException(
@@ -243,8 +226,8 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     protected Mono<StoredFence> read(String key) {
         String[] keys = {FenceKeys.fence(key)};
         Flux<String> sent = sender == null
-                ? commands.eval(READ, ScriptOutputType.VALUE, keys)
-                : sender.eval(READ, true, ScriptOutputType.VALUE, keys, new String[0]);
+                ? commands.eval(FenceScripts.READ, ScriptOutputType.VALUE, keys)
+                : sender.eval(FenceScripts.READ, true, ScriptOutputType.VALUE, keys, new String[0]);
         return sent.next()
                 .map(fence -> fence.split(" ", -1))
                 .map(parts -> new StoredFence(Long.parseLong(parts[0]), parts[1]));

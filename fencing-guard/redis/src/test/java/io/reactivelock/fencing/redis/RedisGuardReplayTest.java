@@ -109,12 +109,27 @@ class RedisGuardReplayTest {
     }
 
     @Test
+    void rejectsAScriptThatAWrapperCouldRunTwice() {
+        Mono<Long> debit =
+                onAWrapper().eval(key, token, "return redis.call('DECRBY', KEYS[1], 10)", ScriptOutputType.INTEGER);
+
+        assertThatThrownBy(() -> debit.block(PATIENCE))
+                .hasFieldOrPropertyWithValue("kind", FencingGuardException.Kind.PERMANENT)
+                .hasMessageContaining("connection.reactive()");
+        assertThat(direct.sync().get(key)).isEqualTo("100");
+    }
+
     @SuppressWarnings("unchecked") // a class literal has no type parameters
-    void reportsTheFailedWriteOfAWrapperAsUnknown() {
-        guard = RedisFencingGuard.create((RedisScriptingReactiveCommands<String, String>) Proxy.newProxyInstance(
+    private RedisFencingGuard onAWrapper() {
+        return RedisFencingGuard.create((RedisScriptingReactiveCommands<String, String>) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {RedisScriptingReactiveCommands.class},
                 (wrapper, method, arguments) -> method.invoke(proxied.reactive(), arguments)));
+    }
+
+    @Test
+    void reportsTheFailedWriteOfAWrapperAsUnknown() {
+        guard = onAWrapper();
 
         assertUnknown(loseReply(guard.set(key, token, "7"), key, this::overtake, Cut.FIN));
 
