@@ -158,12 +158,12 @@ public final class VertxOnce {
      * @param age at least 1 second
      * @return the number of deleted ids
      */
-    public Future<Long> forget(Duration age) {
-        return Futures.start(once.forget(age));
+    public Future<Long> forgetAllConsumers(Duration age) {
+        return Futures.start(once.forgetAllConsumers(age));
     }
 
     /**
-     * Deletes like {@link #forget}, but only the ids of this consumer.
+     * Deletes like {@link #forgetAllConsumers}, but only the ids of this consumer.
      *
      * @param age at least 1 second
      * @return the number of deleted ids

@@ -251,8 +251,8 @@ final class JdbcSubject implements GuardSubject {
         }
 
         @Override
-        public Mono<Long> forget(Duration age) {
-            return once.forget(age);
+        public Mono<Long> forgetAllConsumers(Duration age) {
+            return once.forgetAllConsumers(age);
         }
 
         @Override

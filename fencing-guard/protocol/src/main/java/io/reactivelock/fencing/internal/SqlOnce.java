@@ -160,7 +160,7 @@ public final class SqlOnce<C> {
     }
 
     /** Deletes the old ids of all consumers, and emits their number. */
-    public Mono<Long> forget(Duration age) {
+    public Mono<Long> forgetAllConsumers(Duration age) {
         return inBatches(operations.forget(null, age, BATCH_SIZE));
     }
 

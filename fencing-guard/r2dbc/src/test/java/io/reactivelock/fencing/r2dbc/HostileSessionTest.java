@@ -96,7 +96,7 @@ class HostileSessionTest {
                 .isEqualTo("done");
         assertThat(once.remember("request", connection -> Mono.empty()).block(PATIENCE))
                 .isEqualTo("done");
-        assertThat(once.forget(Duration.ofHours(1)).block(PATIENCE)).isZero();
+        assertThat(once.forgetAllConsumers(Duration.ofHours(1)).block(PATIENCE)).isZero();
         assertThat(locks.withLock("name", connection -> locks.tryLock(connection, "another"))
                         .block(PATIENCE))
                 .isTrue();

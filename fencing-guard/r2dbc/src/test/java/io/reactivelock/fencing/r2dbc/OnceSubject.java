@@ -14,7 +14,7 @@ public interface OnceSubject {
 
     Mono<String> remember(String operation, Function<GuardSession, Mono<String>> work);
 
-    Mono<Long> forget(Duration age);
+    Mono<Long> forgetAllConsumers(Duration age);
 
     Mono<Long> forgetOwn(Duration age);
 }

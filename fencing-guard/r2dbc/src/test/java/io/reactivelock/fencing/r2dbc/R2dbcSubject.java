@@ -218,8 +218,8 @@ public record R2dbcSubject(
         }
 
         @Override
-        public Mono<Long> forget(Duration age) {
-            return once.forget(age);
+        public Mono<Long> forgetAllConsumers(Duration age) {
+            return once.forgetAllConsumers(age);
         }
 
         @Override

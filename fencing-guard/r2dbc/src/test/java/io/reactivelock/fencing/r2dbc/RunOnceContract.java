@@ -180,7 +180,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
         assertThat(await(once.forgetOwn(Duration.ofHours(25)))).isZero();
         assertThat(await(once.forgetOwn(Duration.ofHours(23)))).isEqualTo(1_099);
         assertThat(await(guard.once(other).forgetOwn(Duration.ofHours(23)))).isEqualTo(3);
-        assertThat(await(once.forget(Duration.ofHours(23)))).isEqualTo(1_001);
+        assertThat(await(once.forgetAllConsumers(Duration.ofHours(23)))).isEqualTo(1_001);
 
         await(locking.commit());
         assertThat(await(once.forgetOwn(Duration.ofHours(23)))).isOne();
@@ -191,7 +191,8 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
     void forgetsNothingAtTheLargestAge() { // T7
         await(once.run("young", this::work));
 
-        assertThat(await(once.forget(Duration.ofSeconds(Long.MAX_VALUE)))).isZero();
+        assertThat(await(once.forgetAllConsumers(Duration.ofSeconds(Long.MAX_VALUE))))
+                .isZero();
     }
 
     @ParameterizedTest
@@ -217,7 +218,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
         assertRejected(() -> once.run("", this::work), "operation");
         assertRejected(() -> once.run("id\ud83d", this::work), "unpaired surrogate");
         assertRejected(() -> guard.once("\ude00"), "unpaired surrogate");
-        assertRejected(() -> once.forget(Duration.ZERO), "at least 1 second");
+        assertRejected(() -> once.forgetAllConsumers(Duration.ZERO), "at least 1 second");
         assertRejected(() -> once.forgetOwn(Duration.ofMillis(999)), "at least 1 second");
         assertRejected(() -> once.maxWait(Duration.ZERO), "max wait must be at least 1 ms");
         assertRejected(() -> once.maxWait(PATIENT.replyTimeout()), "max wait must be");

@@ -153,12 +153,12 @@ public final class Once {
      * @param age at least 1 second
      * @return the number of deleted ids
      */
-    public Mono<Long> forget(Duration age) {
-        return once.forget(age);
+    public Mono<Long> forgetAllConsumers(Duration age) {
+        return once.forgetAllConsumers(age);
     }
 
     /**
-     * Deletes like {@link #forget}, but only the ids of this consumer.
+     * Deletes like {@link #forgetAllConsumers}, but only the ids of this consumer.
      *
      * @param age at least 1 second
      * @return the number of deleted ids

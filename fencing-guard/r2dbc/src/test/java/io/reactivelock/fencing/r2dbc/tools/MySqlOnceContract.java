@@ -47,11 +47,11 @@ abstract class MySqlOnceContract extends OnceContract {
         once.run(repeating, "old7", it -> Mono.empty()).block(PATIENCE);
         once.run(repeating, "running", it -> Mono.empty()).block(PATIENCE);
 
-        assertThat(once.forget(Duration.ofSeconds(Long.MAX_VALUE)).block(PATIENCE))
+        assertThat(once.forgetAllConsumers(Duration.ofSeconds(Long.MAX_VALUE)).block(PATIENCE))
                 .isZero();
-        assertThat(once.forget(Duration.ofHours(1)).block(PATIENCE)).isEqualTo(2_099);
+        assertThat(once.forgetAllConsumers(Duration.ofHours(1)).block(PATIENCE)).isEqualTo(2_099);
         Database.run(repeating, "ROLLBACK").block(PATIENCE);
-        assertThat(once.forget(Duration.ofHours(1)).block(PATIENCE)).isEqualTo(1);
+        assertThat(once.forgetAllConsumers(Duration.ofHours(1)).block(PATIENCE)).isEqualTo(1);
         assertThat(database.number("SELECT COUNT(*) FROM fencing_guard_operation WHERE resource = '" + name + "'"))
                 .isEqualTo(1);
     }

@@ -32,8 +32,8 @@ class OnceTest extends OnceContract {
 
         assertThat(database.number("SELECT fencing_guard_forget('2 hours', 50)"))
                 .isEqualTo(50);
-        assertThat(once.forget(Duration.ofHours(1)).block(PATIENCE)).isEqualTo(2_050);
-        assertThat(once.forget(Duration.ofHours(1)).block(PATIENCE)).isZero();
+        assertThat(once.forgetAllConsumers(Duration.ofHours(1)).block(PATIENCE)).isEqualTo(2_050);
+        assertThat(once.forgetAllConsumers(Duration.ofHours(1)).block(PATIENCE)).isZero();
         assertThat(database.number("SELECT count(*) FROM fencing_guard_operation WHERE resource = '" + name + "'"))
                 .isEqualTo(1);
     }

@@ -37,7 +37,7 @@ class ToolsBlockingTest implements BlockingCanary {
                                         .contextWrite(context -> reactor.util.context.Context.empty())
                                         .timeout(Duration.ofMillis(100), Mono.just(2))))
                 .then(once.remember("request", it -> Mono.just("done")))
-                .then(once.forget(Duration.ofDays(1)))
+                .then(once.forgetAllConsumers(Duration.ofDays(1)))
                 .then(rows.withRows(
                         "SELECT resource FROM fencing_guard_operation FOR UPDATE",
                         it -> it,
