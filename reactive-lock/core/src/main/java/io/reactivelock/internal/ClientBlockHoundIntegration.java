@@ -5,7 +5,7 @@ import reactor.blockhound.integration.BlockHoundIntegration;
 
 /**
  * Tells BlockHound about two calls that only seem to block: the read of the random device for a holder, and the short
- * lock with which a thread pool changes its size. BlockHound loads this class as a service.
+ * locks with which a thread pool queues a task or changes its size. BlockHound loads this class as a service.
  */
 public final class ClientBlockHoundIntegration implements BlockHoundIntegration {
     @Override

@@ -1,7 +1,7 @@
 package io.reactivelock.internal;
 
 import java.util.concurrent.Executor;
-import java.util.concurrent.LinkedTransferQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -30,9 +30,9 @@ final class ElasticThreads implements Executor {
      */
     ElasticThreads(Scheduler timer) {
         this.timer = timer;
-        // The queue has no lock, so event loops that submit tasks never wait for each other.
+        // A LinkedTransferQueue would need no lock, but on JDK 17 its timed poll can spin forever (JDK-8301341).
         threads = new ThreadPoolExecutor(
-                USUAL, MAX, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedTransferQueue<>(), ElasticThreads::thread);
+                USUAL, MAX, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), ElasticThreads::thread);
         threads.allowCoreThreadTimeOut(true);
     }
 
