@@ -261,20 +261,20 @@ class JobPeriodsTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @DisplayName("I11: without the table or a privilege for notes, the minimum hold separates the runs")
-    void runsWithoutARecordIfNotesAreDenied(boolean mayRead) {
-        Instance late = new Instance();
-        for (Instance instance : List.of(new Instance(), new Instance(), late)) {
-            instance.reads = read -> mayRead ? read : failure(Kind.PERMANENT);
-            instance.writes = write -> failure(Kind.PERMANENT);
-            instance.start(HOUR);
-        }
-        late.threads.pause();
+    @DisplayName("I11: without the table or a privilege for notes, no run starts")
+    void startsNoRunIfNotesAreDenied(boolean mayRead) {
+        Instance instance = new Instance();
+        instance.reads = read -> mayRead ? read : failure(Kind.PERMANENT);
+        instance.writes = write -> failure(Kind.PERMANENT);
+        instance.start(HOUR);
         advanceToMinute(70);
-        late.threads.resume();
+        assertThat(runs).isEmpty();
+
+        instance.reads = read -> read;
+        instance.writes = write -> write;
         advanceToMinute(130);
 
-        assertThat(runs).containsExactly(60L, 120L);
+        assertThat(runs).containsExactly(120L);
     }
 
     @Test

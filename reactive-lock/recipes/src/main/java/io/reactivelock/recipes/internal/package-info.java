@@ -31,7 +31,7 @@
  *
  * <p>If an annotation sets {@code holdAtLeast}, half of that time replaces the 70 seconds, because an instance that
  * records no periods may have run the job and left only its hold. {@code RetryWindow.length} also has the limit for a
- * {@code LockedJob} that cannot record its periods.
+ * {@code LockedJob} on a store without notes.
  *
  * <h2>An outage of the database</h2>
  *
