@@ -3,6 +3,7 @@ package io.reactivelock.vertx;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClientDisposedException;
+import io.reactivelock.LockRequest;
 import io.vertx.core.Closeable;
 import io.vertx.core.Completable;
 import io.vertx.core.Future;
@@ -25,6 +26,7 @@ import reactor.core.publisher.SignalType;
 final class Hold<T> implements Closeable {
     private final ContextInternal context;
     private final String lockName;
+    private final boolean awaitsRelease;
     private final CloseFuture client;
     private final Duration disposeTimeout;
 
@@ -35,9 +37,22 @@ final class Hold<T> implements Closeable {
     /** A strong reference to the lease while its work runs, because the work itself may keep none. */
     private volatile @Nullable VertxLease working;
 
-    Hold(ContextInternal context, String lockName, CloseFuture client, Duration disposeTimeout) {
+    /** Completes when the call has its result. For a call with work, that follows the work and the release. */
+    private final Promise<Void> finished = Promise.promise();
+
+    /** Completes when the lease is released or lost. */
+    private final Promise<Void> leaseEnded = Promise.promise();
+
+    /** Whether the call has succeeded. For a call without work, the caller then owns the lease. */
+    private volatile boolean isDelivered;
+
+    /** A close sets this and then reads {@link #working}. The work does the reverse, so one of them sees the other. */
+    private volatile boolean isEnding;
+
+    Hold(ContextInternal context, LockRequest request, CloseFuture client, Duration disposeTimeout) {
         this.context = context;
-        this.lockName = lockName;
+        this.lockName = request.name();
+        this.awaitsRelease = request.hasUncancellableWork();
         this.client = client;
         this.disposeTimeout = disposeTimeout;
     }
@@ -48,6 +63,7 @@ final class Hold<T> implements Closeable {
         PromiseSubscriber<T> answer = new PromiseSubscriber<>(result) {
             @Override
             protected void hookFinally(SignalType end) {
+                isDelivered = result.future().succeeded();
                 answered();
             }
         };
@@ -69,6 +85,7 @@ final class Hold<T> implements Closeable {
         if (lease == null) {
             untie();
         }
+        finished.tryComplete();
     }
 
     /**
@@ -76,7 +93,10 @@ final class Hold<T> implements Closeable {
      * also closing. Such a lease is ended at once.
      */
     VertxLease granted(Lease grant) {
-        VertxLease granted = new VertxLease(context, grant, this::untie);
+        VertxLease granted = new VertxLease(context, grant, () -> {
+            untie();
+            leaseEnded.tryComplete();
+        });
         lease = new WeakReference<>(granted);
         if (isClosed()) {
             end(granted);
@@ -91,11 +111,15 @@ final class Hold<T> implements Closeable {
     /** Runs the work on the context, unless the lease was lost in the meantime. */
     Mono<T> work(VertxLease granted, Function<? super VertxLease, ? extends Future<T>> work) {
         return Mono.create(sink -> context.emit(null, nothing -> {
-            if (!granted.isValid()) {
-                sink.success();
+            if (!granted.ofEngine().isValid()) {
+                sink.success(); // the engine reports the loss
                 return;
             }
             working = granted;
+            if (isEnding) {
+                sink.error(new LockClientDisposedException(lockName));
+                return;
+            }
             try {
                 Objects.requireNonNull(work.apply(granted), "the work returned no future")
                         .onComplete(sink::success, sink::error);
@@ -128,17 +152,24 @@ final class Hold<T> implements Closeable {
     }
 
     /**
-     * Fails the pending result and releases the lease. Running work gets a lost lease, and a waiting caller a disposed
-     * client. The result fails first, so that work which ends because of the release is not reported as a success.
+     * Fails the pending result and ends the lease. Running work gets a lost lease, and a waiting caller a disposed
+     * client. The result fails first, so that work which ends because of the loss is not reported as a success.
      */
     private Future<@Nullable Void> end(VertxLease held) {
+        isEnding = true;
+        boolean isWorking = working != null;
         PromiseSubscriber<T> waiting = call;
         if (waiting != null) {
             waiting.promise.tryFail(
-                    working != null
-                            ? new LeaseLostException(held.disposed())
-                            : new LockClientDisposedException(lockName));
+                    isWorking ? new LeaseLostException(held.disposed()) : new LockClientDisposedException(lockName));
         }
-        return held.abandon(disposeTimeout);
+        if (isWorking) {
+            return held.abandonAfter(finished.future(), disposeTimeout);
+        }
+        boolean isOwned =
+                waiting == null ? isDelivered : waiting.promise.future().succeeded();
+        return awaitsRelease && isOwned
+                ? held.abandonAfter(leaseEnded.future().compose(ended -> held.release()), disposeTimeout)
+                : held.abandon(disposeTimeout);
     }
 }

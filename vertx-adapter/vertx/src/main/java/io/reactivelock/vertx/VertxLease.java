@@ -56,7 +56,7 @@ public final class VertxLease {
      * {@return how long the lease stays valid without a renewal, or zero if it is invalid} See {@link Lease#remaining}.
      */
     public Duration remaining() {
-        return lease.remaining();
+        return isLost() ? Duration.ZERO : lease.remaining();
     }
 
     /**
@@ -64,7 +64,7 @@ public final class VertxLease {
      * {@link Lease#isValid}.
      */
     public boolean isValid() {
-        return lease.isValid();
+        return lease.isValid() && !isLost();
     }
 
     /**
@@ -127,12 +127,42 @@ public final class VertxLease {
      * @return a future that succeeds when the release has succeeded, failed or timed out
      */
     Future<@Nullable Void> abandon(Duration timeout) {
-        if (lease.isValid()) {
-            lost.tryComplete(disposed());
-        }
+        reportDisposal();
         return release()
                 .timeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
                 .transform(answered -> Future.succeededFuture());
+    }
+
+    /**
+     * Like {@link #abandon}, for a lease whose work is running. The holder learns of the loss at once, but the lock
+     * stays taken, because the next holder would run beside that work. (C13)
+     *
+     * @param released completes when the work has ended and released the lock
+     * @param timeout how long to wait for that; the lease is then left to expire
+     */
+    Future<@Nullable Void> abandonAfter(Future<?> released, Duration timeout) {
+        reportDisposal();
+        return released.timeout(timeout.toMillis(), TimeUnit.MILLISECONDS).transform(wait -> {
+            if (wait.failed()) {
+                leaveToExpire();
+            }
+            return Future.succeededFuture();
+        });
+    }
+
+    /** A nested lease only ends its turn, because the outer lease may belong to a verticle that keeps running. */
+    private void leaveToExpire() {
+        if (lease.isReentry()) {
+            lease.release().subscribe();
+        } else {
+            lease.holdAtMostFor(lease.remaining());
+        }
+    }
+
+    private void reportDisposal() {
+        if (lease.isValid()) {
+            lost.tryComplete(disposed());
+        }
     }
 
     @Override

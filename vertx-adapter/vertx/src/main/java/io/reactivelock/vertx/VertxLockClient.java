@@ -39,9 +39,11 @@ import reactor.core.publisher.Mono;
  *
  * <p><b>Closing.</b> A future cannot be cancelled, so a call ends with its verticle, or else with the Vertx. On
  * undeploy, waiting acquires fail with {@link LockClientDisposedException} and leave no lock. Leases are lost with
- * {@link io.reactivelock.LeaseLoss.Reason#DISPOSED} and released, which delays the undeploy by at most
- * {@link LockClientOptions#disposeTimeout()}. An unreleased lease that becomes unreachable stops renewing, and a
- * warning names its lock.
+ * {@link io.reactivelock.LeaseLoss.Reason#DISPOSED} and released, but {@link #withLock} keeps its lock until the work's
+ * future completes. This delays the undeploy by at most {@link LockClientOptions#disposeTimeout()}, after which the
+ * lease is left to expire. A lease from {@link #acquire} likewise waits for its release if the request declares
+ * {@linkplain LockRequest#uncancellableWork() uncancellable work}. An unreleased lease that becomes unreachable stops
+ * renewing, and a warning names its lock.
  */
 public final class VertxLockClient {
     private final VertxInternal vertx;
@@ -174,7 +176,9 @@ public final class VertxLockClient {
      */
     public <T> Future<T> withLock(LockRequest request, Function<? super VertxLease, ? extends Future<T>> work) {
         Objects.requireNonNull(work, "work");
-        return call(request, hold -> locks.withLock(request, lease -> hold.work(hold.granted(lease), work)));
+        return call(
+                request,
+                hold -> locks.withLock(request.uncancellableWork(), lease -> hold.work(hold.granted(lease), work)));
     }
 
     /**
@@ -192,7 +196,7 @@ public final class VertxLockClient {
         return call(
                 request,
                 hold -> locks.tryWithLock(
-                                request,
+                                request.uncancellableWork(),
                                 lease -> hold.work(
                                         hold.granted(lease),
                                         granted -> work.apply(granted).map(Optional::ofNullable)))
@@ -225,8 +229,9 @@ public final class VertxLockClient {
      * Closes this client.
      *
      * <p>Waiting acquires and later calls fail with {@link LockClientDisposedException}. Held leases are lost with
-     * {@link io.reactivelock.LeaseLoss.Reason#DISPOSED} and released. The client waits at most
-     * {@link LockClientOptions#disposeTimeout()} for each release. The call never fails and can be repeated.
+     * {@link io.reactivelock.LeaseLoss.Reason#DISPOSED} and released, those of {@link #withLock} after their work. The
+     * client waits at most {@link LockClientOptions#disposeTimeout()} for each lease, and then leaves it to expire. The
+     * call never fails and can be repeated.
      *
      * @return a future that completes after the releases, when the resources that this client opened are closed
      */
@@ -245,10 +250,7 @@ public final class VertxLockClient {
     private <T> Future<T> call(LockRequest request, Function<Hold<T>, Mono<T>> attempt) {
         Objects.requireNonNull(request, "request");
         Hold<T> hold = new Hold<>(
-                vertx.getOrCreateContext(),
-                request.name(),
-                ends,
-                locks.options().disposeTimeout());
+                vertx.getOrCreateContext(), request, ends, locks.options().disposeTimeout());
         return hold.begin(attempt.apply(hold));
     }
 }

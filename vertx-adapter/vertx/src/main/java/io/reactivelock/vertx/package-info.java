@@ -18,7 +18,8 @@
  * }</pre>
  *
  * <p>A future cannot be cancelled. Instead, {@code LockRequest.waitTime} limits the wait. Closing the client or
- * undeploying the calling verticle ends waiting acquires and releases held leases.
+ * undeploying the calling verticle ends waiting acquires and releases held leases, but {@code withLock} first waits for
+ * its work.
  *
  * <p>Work that continues after its lease was lost must not write. {@code VertxFencingGuard}, in the artifact
  * {@code vertx-adapter-pg-guard}, makes PostgreSQL reject such writes.

@@ -1,6 +1,7 @@
 package io.reactivelock.vertx;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,6 +24,7 @@ import io.vertx.core.Vertx;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -168,25 +170,80 @@ class UndeployTest {
 
     @ParameterizedTest
     @EnumSource
-    @DisplayName("C4: running work and its caller learn of the loss, and the lock is released")
-    void failsRunningWorkAndReleasesItsLock(End end) {
+    @DisplayName("C4, C13: running work and its caller learn of the loss at once, and the release follows the work")
+    void keepsTheLockUntilRunningWorkEnds(End end) {
         Promise<LeaseLoss> lossSignal = Promise.promise();
         Promise<VertxLease> began = Promise.promise();
+        Promise<String> work = Promise.promise();
         Deployed<String> worker = deploy(() -> locks.withLock(REQUEST, lease -> {
             lease.lost().onComplete(lossSignal);
             began.complete(lease);
-            return Promise.<String>promise().future();
+            return work.future();
         }));
-        began.future().await();
+        VertxLease lease = began.future().await();
 
-        end.of(vertx, locks, worker.id).await();
+        Future<Void> ended = end.of(vertx, locks, worker.id);
 
-        expectNothingLeft();
         assertThat(lossSignal.future().await().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED);
         assertThatThrownBy(worker.result::await)
                 .isInstanceOfSatisfying(
                         LeaseLostException.class,
                         lost -> assertThat(lost.loss().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED));
+        assertThat(lease.isValid()).isFalse();
+        assertThat(lease.remaining()).isZero();
+        assertThat(shared.tryAcquire(REQUEST).block(PATIENCE)).isNull();
+        assertThat(ended.isComplete()).isFalse();
+
+        work.complete("done");
+        ended.await();
+
+        expectNothingLeft();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @DisplayName("C13: a lease for uncancellable work is lost at once, and keeps its lock until its release")
+    void keepsALeaseForUncancellableWorkUntilItsRelease(End end) {
+        Deployed<VertxLease> holder = deploy(() -> locks.acquire(REQUEST.uncancellableWork()));
+        VertxLease lease = holder.result.await();
+
+        Future<Void> ended = end.of(vertx, locks, holder.id);
+
+        assertThat(lease.lost().await().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED);
+        assertThat(shared.tryAcquire(REQUEST).block(PATIENCE)).isNull();
+        assertThat(ended.isComplete()).isFalse();
+
+        lease.release();
+        ended.await();
+
+        expectNothingLeft();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @DisplayName("C13: work that outlasts the dispose timeout keeps its lock until the lease expires")
+    void leavesTheLeaseOfEndlessWorkToExpire(End end) {
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        InMemoryLockBackend store = InMemoryLockBackend.create(time);
+        VertxLockClient own = VertxLockClient.create(
+                vertx, store, LockClientOptions.defaults().scheduler(time).disposeTimeout(Duration.ofMillis(1)));
+        Promise<Void> began = Promise.promise();
+        Deployed<Optional<String>> worker = deploy(() -> own.tryWithLock(REQUEST, lease -> {
+            began.complete();
+            return Promise.<String>promise().future();
+        }));
+        began.future().await();
+
+        Future<Void> ended = end.of(vertx, own, worker.id);
+        waitUntil(() -> {
+            time.advanceTimeBy(Duration.ofMillis(1));
+            return ended.isComplete();
+        });
+
+        time.advanceTimeBy(Duration.ofMinutes(50));
+        assertThat(store.heldBy(NAME)).isPresent();
+        time.advanceTimeBy(Duration.ofMinutes(11));
+        waitUntil(() -> store.heldBy(NAME).isEmpty());
     }
 
     @ParameterizedTest
