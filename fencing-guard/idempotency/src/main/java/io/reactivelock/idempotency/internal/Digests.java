@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +25,13 @@ final class Digests {
         digest.update(bytes(method));
         digest.update(bytes(target));
         return HexFormat.of().formatHex(digest.digest(body));
+    }
+
+    /** Includes the key, so that equal credentials do not have the same hash in each row. */
+    static String credentials(String key, List<String> credentials) {
+        MessageDigest digest = sha256();
+        credentials.forEach(credential -> digest.update(bytes(credential)));
+        return HexFormat.of().formatHex(digest.digest(bytes(key)));
     }
 
     private static byte[] bytes(String text) {

@@ -19,6 +19,8 @@ import java.util.TreeSet;
  * <p>Format 1 is ASCII: {@code http1 <fingerprint> <status> <headers> <length of the body> <body>}. Headers and body
  * are Base64. The headers are names and values in turn, each in the form of {@link DataOutputStream#writeUTF}. Two
  * names carry the canonical fingerprint and the removed headers. An earlier release replays them like any header.
+ * The hash of the credentials is stored as the name of a removed header, so that no instance of the previous release
+ * sends it to a client.
  */
 record StoredResponse(Fingerprint fingerprint, Response response) {
     /** The most bytes of the headers, with 4 bytes for the lengths of each. */
@@ -27,9 +29,10 @@ record StoredResponse(Fingerprint fingerprint, Response response) {
     private static final String FORMAT = "http1";
     private static final String CANONICAL = "Idempotent-Canonical";
     private static final String REMOVED = "Idempotent-Removed";
+    private static final String CREDENTIALS = "idempotent-credentials-";
 
     /** Covers the format, the fingerprints, two numbers, the spaces and the padding of Base64. */
-    private static final int FRAME = 220;
+    private static final int FRAME = 370;
 
     /** Returns the most characters of a result. */
     static int maxLength(int maxBody) {
@@ -61,6 +64,10 @@ record StoredResponse(Fingerprint fingerprint, Response response) {
                 out.writeUTF(CANONICAL);
                 out.writeUTF(fingerprint.canonical());
             }
+            if (fingerprint.credentials() != null) {
+                out.writeUTF(REMOVED);
+                out.writeUTF(CREDENTIALS + fingerprint.credentials());
+            }
         } catch (IOException textAbove64KiB) {
             throw headersTooLarge();
         }
@@ -89,15 +96,22 @@ record StoredResponse(Fingerprint fingerprint, Response response) {
         List<Map.Entry<String, String>> headers = new ArrayList<>();
         Set<String> removed = new TreeSet<>();
         String canonical = fields[1];
+        String credentials = null;
         for (Map.Entry<String, String> header : headers(Base64.getDecoder().decode(fields[3]))) {
             switch (header.getKey()) {
                 case CANONICAL -> canonical = header.getValue();
-                case REMOVED -> removed.add(header.getValue());
+                case REMOVED -> {
+                    if (header.getValue().startsWith(CREDENTIALS)) {
+                        credentials = header.getValue().substring(CREDENTIALS.length());
+                    } else {
+                        removed.add(header.getValue());
+                    }
+                }
                 default -> headers.add(header);
             }
         }
         return new StoredResponse(
-                new Fingerprint(fields[1], canonical),
+                new Fingerprint(fields[1], canonical, credentials),
                 new Response(status, headers, removed, body, RequestOutcome.REPLAY));
     }
 

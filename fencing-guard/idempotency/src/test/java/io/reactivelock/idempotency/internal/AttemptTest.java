@@ -11,6 +11,7 @@ import io.reactivelock.idempotency.CanonicalBody;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -79,6 +80,64 @@ class AttemptTest {
                         operation("?", "abc"),
                         operation("\ud83d", "abc")))
                 .doesNotHaveDuplicates();
+    }
+
+    @ParameterizedTest
+    @DisplayName("R4: without a caller, a request with other credentials gets 422 instead of the response")
+    @CsvSource({
+        "Authorization, Bearer ",
+        "X-Api-Key,''",
+        "x-forwarded-user,''",
+        "X-Tenant-ID,''",
+        "X-Client-Id,''",
+        "Cookie, theme=dark; JSESSIONID=",
+        "cookie, connect.sid="
+    })
+    void separatesAnonymousUsersByTheirCredentials(String header, String start) {
+        String stored = stored(sentBy(null, "order-1", header, start + "alice"));
+
+        assertProblem(sentBy(null, "order-1", header, start + "bob").replay(stored), 422, "other credentials");
+        assertProblem(sentBy(null, "order-1", "Accept", "*/*").replay(stored), 422, "other credentials");
+        Response replay = sentBy(null, "order-1", header.toUpperCase(Locale.ROOT), start + "alice")
+                .replay(stored);
+        assertThat(replay.headers()).containsExactly(entry("Location", "/orders/7"), REPLAYED);
+        assertThat(replay.removed()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @DisplayName("R4: a retry may change other headers, and also its credentials if it has a caller or a UUID")
+    @CsvSource({
+        "ada, order-1, Authorization,''",
+        ", pay-8e03978e-40d5-43e8-bc93-6894a57f9324, Authorization,''",
+        ", 018F3C1E-7B2A-7C4D-9E5F-0A1B2C3D4E5F, Authorization,''",
+        ", order-1, Postman-Token,''",
+        ", order-1, User-Agent,''",
+        ", order-1, X-CSRF-Token,''",
+        ", order-1, :authority,''",
+        ", order-1, traceparent,''",
+        ", order-1, Cookie, SESSION=1; XSRF-TOKEN="
+    })
+    void replaysARetryWithOtherHeaders(@Nullable String caller, String key, String header, String start) {
+        String stored = stored(sentBy(caller, key, header, start + "1"));
+
+        assertThat(sentBy(caller, key, header, start + "2").replay(stored).status())
+                .isEqualTo(201);
+    }
+
+    @ParameterizedTest
+    @DisplayName("R4: a key that is a hash does not count as a random UUID")
+    @ValueSource(strings = {"8e03978e40d543e8bc936894a57f9324", "8e03978e-40d5-33e8-bc93-6894a57f9324"})
+    void separatesAnonymousUsersWithAHashAsKey(String key) {
+        String stored = stored(sentBy(null, key, "X-Api-Key", "alice"));
+
+        assertProblem(sentBy(null, key, "X-Api-Key", "bob").replay(stored), 422, "other credentials");
+    }
+
+    @Test
+    @DisplayName("R2: a response that was stored without credentials is still replayed to an anonymous request")
+    void replaysAResponseWithoutCredentials() {
+        assertThat(sentBy(null, "key", "X-Api-Key", "alice").replay(STORED).status())
+                .isEqualTo(201);
     }
 
     @ParameterizedTest
@@ -319,12 +378,23 @@ class AttemptTest {
         return new Attempt(options, "ada", "key", request("POST", "/orders?a=1", "order"));
     }
 
+    private static Attempt sentBy(@Nullable String caller, String key, String header, String value) {
+        List<Map.Entry<String, String>> headers = List.of(entry(header, value));
+        return new Attempt(
+                OPTIONS, caller, key, new Attempt.Request("POST", "/orders?a=1", "", headers, () -> bytes("order")));
+    }
+
+    private static String stored(Attempt attempt) {
+        attempt.begin(List.of());
+        return attempt.answer(CREATED, false);
+    }
+
     private static String operation(@Nullable String caller, String key) {
         return new Attempt(OPTIONS, caller, key, request("POST", "/", "")).operation();
     }
 
     static Attempt.Request request(String method, String target, String body) {
-        return new Attempt.Request(method, target, "application/json", () -> bytes(body));
+        return new Attempt.Request(method, target, "application/json", List.of(), () -> bytes(body));
     }
 
     private static FencingGuardException failure(Kind kind) {

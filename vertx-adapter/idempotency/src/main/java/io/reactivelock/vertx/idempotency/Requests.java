@@ -31,7 +31,10 @@ final class Requests {
             String target = request.query() == null ? request.path() : request.path() + "?" + request.query();
             String type = Objects.toString(request.getHeader("Content-Type"), "");
             return new Attempt(
-                    options, caller.apply(context), key, new Attempt.Request(method, target, type, body::getBytes));
+                    options,
+                    caller.apply(context),
+                    key,
+                    new Attempt.Request(method, target, type, request.headers(), body::getBytes));
         });
     }
 

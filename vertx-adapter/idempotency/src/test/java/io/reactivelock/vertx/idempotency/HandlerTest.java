@@ -76,6 +76,19 @@ class HandlerTest extends ServedShop {
     }
 
     @Test
+    @DisplayName("R4: an anonymous request with another API key does not get the stored response")
+    void separatesAnonymousUsers() {
+        Customer customer = serve(this::pay);
+        String[] alice = {KEY, "order-1", "X-Api-Key", "alice"};
+        assertThat(await(customer.send(POST, "/", "", alice)).status()).isEqualTo(201);
+
+        await(customer.send(POST, "/", "", KEY, "order-1", "X-Api-Key", "bob")).assertProblem(422, "other credentials");
+
+        assertThat(await(customer.send(POST, "/", "", alice)).isReplayed()).isTrue();
+        assertThat(payments()).isOne();
+    }
+
+    @Test
     @DisplayName("R4: a missing, repeated, malformed or long key is 400")
     void checksTheKey() {
         Customer customer = serve(pool, options.required(true), this::pay);

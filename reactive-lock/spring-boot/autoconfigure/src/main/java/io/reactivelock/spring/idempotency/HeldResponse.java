@@ -11,6 +11,7 @@ import org.reactivestreams.Publisher;
 import org.springframework.core.io.buffer.DataBuffer;
 import org.springframework.core.io.buffer.DefaultDataBufferFactory;
 import org.springframework.http.HttpHeaders;
+import org.springframework.http.HttpMessage;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.server.reactive.AbstractServerHttpResponse;
 import org.springframework.http.server.reactive.ServerHttpResponse;
@@ -62,9 +63,9 @@ final class HeldResponse extends AbstractServerHttpResponse {
         return headers.wereCleared;
     }
 
-    static List<Map.Entry<String, String>> headers(ServerHttpResponse response) {
+    static List<Map.Entry<String, String>> headers(HttpMessage message) {
         List<Map.Entry<String, String>> all = new ArrayList<>();
-        response.getHeaders().forEach((name, values) -> values.forEach(value -> all.add(Map.entry(name, value))));
+        message.getHeaders().forEach((name, values) -> values.forEach(value -> all.add(Map.entry(name, value))));
         return all;
     }
 

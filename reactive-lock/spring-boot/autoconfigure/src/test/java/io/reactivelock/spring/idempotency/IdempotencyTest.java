@@ -134,6 +134,21 @@ class IdempotencyTest implements TransactionContract {
     }
 
     @Test
+    @DisplayName("R4: an anonymous request with another API key does not get the stored response")
+    void separatesAnonymousUsers() {
+        order.handle(exchange -> Mono.just("receipt"));
+        HttpRequest.Builder request = order.withoutKey(order.path).header("Idempotency-Key", "order-1");
+        assertThat(order.send(request.setHeader("X-Api-Key", "alice")).body()).isEqualTo("receipt");
+
+        assertThat(order.send(request.setHeader("X-Api-Key", "bob")).statusCode())
+                .isEqualTo(422);
+
+        assertThat(isReplay(order.send(request.setHeader("X-Api-Key", "alice"))))
+                .isTrue();
+        assertThat(order.runs).hasValue(1);
+    }
+
+    @Test
     @DisplayName("a form reaches the handler, and belongs to the fingerprint")
     void includesAFormInTheFingerprint() {
         order.handle(exchange -> exchange.getFormData().map(form -> form.getFirst("amount")));
