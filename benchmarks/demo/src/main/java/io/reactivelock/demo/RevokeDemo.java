@@ -107,7 +107,8 @@ final class RevokeDemo implements Callable<Integer> {
         out.printf(
                 "Process %d holds the lock %s with token %d, for an hour.%n"
                         + "The process has checked its lease, and is paused just before its write.%n%n"
-                        + "Free the lock at %s%n%n",
+                        + "Free the lock at %s%n"
+                        + "Choose \"At once\" there, because this process makes only guarded writes.%n%n",
                 worker.pid(), LOCK, hold.token(), page.uri());
         if (auto) {
             post(page.uri(), hold);
@@ -135,6 +136,8 @@ final class RevokeDemo implements Callable<Integer> {
                 hold.holder().toString(),
                 "token",
                 Long.toString(hold.token()),
+                "release",
+                "now",
                 "reason",
                 "the holder is paused");
         HttpRequest request = HttpRequest.newBuilder(page.resolve("/?revoke=1"))

@@ -30,9 +30,7 @@ final class RevokeCommand implements Command {
     private static final Option RESOURCE =
             Option.valued("--resource", "NAME", "a resource to fence off, repeatable; default: the lock name");
     private static final Option NOW =
-            Option.flag("--now", "frees the lock at once even without a fence; only for a dead holder");
-    private static final Option AFTER_LEASE =
-            Option.flag("--after-lease", "waits for the end of the lease even with a fence");
+            Option.flag("--now", "frees the lock at once, although the holder may still be running");
     private static final String FINISHED =
             "The holder has finished, and only keeps the lock. The lock is freed at once, so its job can run again.";
 
@@ -53,7 +51,7 @@ final class RevokeCommand implements Command {
 
     @Override
     public List<Option> options() {
-        return List.of(REASON, YES, FROM, RESOURCE, NOW, AFTER_LEASE);
+        return List.of(REASON, YES, FROM, RESOURCE, NOW);
     }
 
     /** One grant, and the entry that it belongs to. */
@@ -70,9 +68,6 @@ final class RevokeCommand implements Command {
         if (arguments.has(RESOURCE) && !stores.hasGuard()) {
             throw CommandFailure.usage("--resource needs a guard; set RLOCK_FENCE or --fence");
         }
-        if (arguments.has(NOW) && arguments.has(AFTER_LEASE)) {
-            throw CommandFailure.usage("--now and --after-lease exclude each other");
-        }
 
         Target target = find(stores.operations(), name, from);
         Revocation revocation = Revocation.of(name, target.hold.holder(), target.hold.token(), reason)
@@ -84,8 +79,6 @@ final class RevokeCommand implements Command {
 
         if (arguments.has(NOW)) {
             revocation = revocation.withoutWaiting();
-        } else if (arguments.has(AFTER_LEASE)) {
-            revocation = revocation.afterLease();
         }
 
         // A holder that meets the fence can release its lock before the take-over. That is a success too.
@@ -142,11 +135,6 @@ final class RevokeCommand implements Command {
         terminal.err().println();
         boolean finished = source.hasFinished(target.hold).blockOptional().orElseThrow();
         terminal.err().println(finished ? FINISHED : plan(fenced, arguments, target.hold));
-        if (!finished && !fenced && source.hasGuard()) {
-            terminal.err()
-                    .println("If its first guarded write is still running, the revocation waits for it, and then"
-                            + " continues as with a fence.");
-        }
         terminal.err().print("Revoke the lock of " + text.holderOf(target.hold) + "? [y/N] ");
         terminal.err().flush();
 
@@ -160,7 +148,7 @@ final class RevokeCommand implements Command {
         String fence = fenced
                 ? "The fence will reject this holder's guarded writes. "
                 : "Warning: no fence stops this holder. ";
-        if (arguments.has(NOW) || (fenced && !arguments.has(AFTER_LEASE))) {
+        if (arguments.has(NOW)) {
             return fence + "The lock is freed at once, so other work of this holder can overlap with the next holder.";
         }
         return fence + "The lock stays taken until its lease would have ended, about " + LockText.time(hold.remaining())

@@ -153,10 +153,10 @@ class OperatorCommandsTest {
     }
 
     @Test
-    @DisplayName("O5: revoke asks first, and with a guard frees the lock at once")
-    void revokeWithAGuardFreesTheLockAtOnce() {
+    @DisplayName("O5: revoke asks first, and with --now frees the lock at once")
+    void revokeAsksAndThenFreesTheLock() {
         FencingToken token = advanced(take(name, LONG));
-        String[] words = {"revoke", "--fence", REDIS.server().uri(), "--reason", "it hangs", name};
+        String[] words = {"revoke", "--now", "--fence", REDIS.server().uri(), "--reason", "it hangs", name};
         for (String answer : List.of("", "n\n", "yesterday\n")) {
             assertThat(new Call(answer, words).code()).isEqualTo(ExitCode.NO);
         }
@@ -168,6 +168,19 @@ class OperatorCommandsTest {
         assertThat(revoke.out()).contains("rejects all tokens up to " + token.value(), "The lock is free.");
         assertThatThrownBy(() -> advanced(token)).isInstanceOf(StaleTokenException.class);
         assertThat(new Call("y\n", words).code()).isEqualTo(ExitCode.NO);
+    }
+
+    @Test
+    @DisplayName("O6: revoke fences the holder off at once, and keeps the lock taken until the lease would have ended")
+    void revokeWaitsDespiteAFence() {
+        FencingToken token = advanced(take(name, LONG));
+        Call waiting = new Call("y\n", "revoke", "--fence", REDIS.server().uri(), "--reason", "it hangs", name);
+        await(waiting::out, "until the lease would have ended");
+        assertThat(waiting.err()).contains("The lock stays taken");
+        waiting.interrupt();
+
+        assertThatThrownBy(() -> advanced(token)).isInstanceOf(StaleTokenException.class);
+        assertThat(backend.tryAcquire(command(name, LONG)).block(PATIENCE)).isInstanceOf(AttemptResult.Busy.class);
     }
 
     @Test

@@ -141,8 +141,8 @@ class RlockManualTest {
                         .blockOptional(PATIENCE)
                         .isPresent());
 
-        Started session =
-                run(ManualCommand.RLOCK_INSPECT.text() + "echo yes | " + ManualCommand.RLOCK_REVOKE.text(), shop.url());
+        String revoke = ManualCommand.RLOCK_REVOKE.text().strip() + " --now"; // the lease would last an hour
+        Started session = run(ManualCommand.RLOCK_INSPECT.text() + "echo yes | " + revoke, shop.url());
 
         assertThat(session.out()).contains(name, String.valueOf(stuck.token().value()));
         assertThat(next.orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join().isValid())

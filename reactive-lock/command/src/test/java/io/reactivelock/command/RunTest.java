@@ -160,7 +160,7 @@ class RunTest {
     void letsARevocationFreeAFinishedJobAtOnce() {
         assertThat(Call.run(scene.run("false", "--keep", "12h")).code()).isOne();
 
-        assertThat(OPERATOR.revoke(revocation().afterLease())
+        assertThat(OPERATOR.revoke(revocation())
                         .map(RevokeStep::kind)
                         .takeUntil(RevokeStep.Kind.WAITING::equals)
                         .collectList()
@@ -290,7 +290,7 @@ class RunTest {
 
     @Test
     @Tag("nightly")
-    @DisplayName("O8: ends the program before a lock that was revoked without a fence is free")
+    @DisplayName("O8: ends the program before a revoked lock is free")
     void endsProgramWhenRevoked() {
         Call call = Call.run(scene.run(STUBBORN, "--lease", "8s", "--grace", "4s"));
         scene.awaitStart();

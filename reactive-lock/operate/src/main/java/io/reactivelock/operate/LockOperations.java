@@ -216,7 +216,7 @@ public final class LockOperations {
      * Revokes one grant: fences its holder off, takes the lock over, releases it, and reads the lock again. A grant
      * that has ended meanwhile is left alone, and so is its successor.
      *
-     * <p>If a resource has no fence, or this view has no guard, the holder could go on writing. The revocation then
+     * <p>A fence stops only guarded writes, and the holder runs on until it notices the loss. The revocation therefore
      * waits until the lease would have ended before it releases the lock, unless it is {@link
      * Revocation#withoutWaiting() told not to}. It never waits for a holder that {@link #hasFinished has finished}.
      *

@@ -22,24 +22,23 @@ public final class Revocation {
     private final String reason;
     private final String operator;
     private final List<String> resources;
-    private final Wait wait;
-
-    /** When a revocation waits for the end of the lease. */
-    private enum Wait {
-        NEVER,
-        WITHOUT_A_FENCE,
-        ALWAYS
-    }
+    private final boolean waits;
 
     private Revocation(
-            String name, Holder holder, long token, String reason, String operator, List<String> resources, Wait wait) {
+            String name,
+            Holder holder,
+            long token,
+            String reason,
+            String operator,
+            List<String> resources,
+            boolean waits) {
         this.name = name;
         this.holder = holder;
         this.token = token;
         this.reason = reason;
         this.operator = operator;
         this.resources = resources;
-        this.wait = wait;
+        this.waits = waits;
     }
 
     /**
@@ -59,7 +58,7 @@ public final class Revocation {
                 line("reason", reason),
                 "an operator",
                 List.of(name),
-                Wait.WITHOUT_A_FENCE);
+                true);
     }
 
     /**
@@ -69,7 +68,7 @@ public final class Revocation {
      * @return the new request
      */
     public Revocation by(String operator) {
-        return new Revocation(name, holder, token, reason, line("operator", operator), resources, wait);
+        return new Revocation(name, holder, token, reason, line("operator", operator), resources, waits);
     }
 
     /**
@@ -90,27 +89,18 @@ public final class Revocation {
                         + " characters, but had " + resource.length());
             }
         }
-        return new Revocation(name, holder, token, reason, operator, List.copyOf(resources), wait);
+        return new Revocation(name, holder, token, reason, operator, List.copyOf(resources), waits);
     }
 
     /**
-     * Returns a request that frees the lock at once even without a fence. The old holder and its successor can then
-     * work at the same time, until the old holder's next renewal. Use it only if the holder's process has ended.
+     * Returns a request that frees the lock at once, instead of when the lease would have ended. The old holder and its
+     * successor can then work at the same time, until the old holder's next renewal. Use it only if the holder's
+     * process has ended, or if it does nothing but writes that the raised fences reject.
      *
      * @return the new request
      */
     public Revocation withoutWaiting() {
-        return new Revocation(name, holder, token, reason, operator, resources, Wait.NEVER);
-    }
-
-    /**
-     * Returns a request that keeps the lock taken until the lease would have ended, even with a fence. Use it if the
-     * holder also has effects that no guard stops, such as e-mails.
-     *
-     * @return the new request
-     */
-    public Revocation afterLease() {
-        return new Revocation(name, holder, token, reason, operator, resources, Wait.ALWAYS);
+        return new Revocation(name, holder, token, reason, operator, resources, false);
     }
 
     String name() {
@@ -137,8 +127,8 @@ public final class Revocation {
         return resources;
     }
 
-    boolean waits(boolean fenced) {
-        return wait == Wait.ALWAYS || (wait == Wait.WITHOUT_A_FENCE && !fenced);
+    boolean waits() {
+        return waits;
     }
 
     private static String line(String what, String text) {

@@ -6,7 +6,6 @@ import io.reactivelock.operate.RevokeStep.Kind;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -21,8 +20,8 @@ import reactor.util.retry.Retry;
  * <ul>
  * <li>After the fence, the holder's writes fail, and it still has the lock.
  * <li>After the take-over, the lock ends with the holder's lease, as if the holder had died.
- * <li>Only the release frees the lock early. It needs a fence on every resource, a holder that has finished, or the end
- *     of the lease. (O6)
+ * <li>The release waits for the end of the lease, because a fence stops only guarded writes. It comes earlier if the
+ *     holder has finished, or if the operator insists. (O6)
  * </ul>
  */
 final class Revoker {
@@ -62,12 +61,9 @@ final class Revoker {
                 revocation.token(),
                 revocation.holder(),
                 revocation.reason());
-        AtomicBoolean fenced = new AtomicBoolean(true);
-        Flux<RevokeStep> fences = Flux.fromIterable(revocation.resources())
-                .concatMap(this::fenceOff, 0)
-                .doOnNext(step -> fenced.compareAndSet(true, step.kind() == Kind.FENCED));
+        Flux<RevokeStep> fences = Flux.fromIterable(revocation.resources()).concatMap(this::fenceOff, 0);
         return fences.concatWith(repeated(store.revoke(name, hold))
-                .flatMapMany(taken -> taken ? free(hold, fenced.get()) : report().thenReturn(ended())));
+                .flatMapMany(taken -> taken ? free(hold) : report().thenReturn(ended())));
     }
 
     private Mono<RevokeStep> fenceOff(String resource) {
@@ -81,11 +77,11 @@ final class Revoker {
                         : new RevokeStep(Kind.UNFENCED, missing + ", so the holder can write until it notices."));
     }
 
-    private Flux<RevokeStep> free(ListedHold hold, boolean fenced) {
+    private Flux<RevokeStep> free(ListedHold hold) {
         return Flux.concat(
                 Mono.just(new RevokeStep(Kind.TAKEN_OVER, "The holder has lost the lock.")),
                 report(),
-                revocation.waits(fenced)
+                revocation.waits()
                         ? notes.hasFinished(hold).flatMapMany(finished -> finished ? Flux.empty() : endOfLease())
                         : Mono.empty(),
                 repeated(store.release(name, hold)).thenReturn(new RevokeStep(Kind.RELEASED, "The lock is released.")));

@@ -164,7 +164,7 @@ class LateWritesTest {
     }
 
     private void revokeFenced(LockOperations operations, OldHolder holder, boolean duringTransaction) {
-        Revocation revocation = holder.revocation(operations);
+        Revocation revocation = holder.revocation(operations).withoutWaiting();
         Sinks.Empty<Void> commit = Sinks.empty();
         Mono<Void> transaction = duringTransaction ? holder.openTransaction(commit.asMono()) : Mono.empty();
         CompletableFuture<Long> rowsAtFence = operations

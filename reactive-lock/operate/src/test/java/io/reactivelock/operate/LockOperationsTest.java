@@ -56,8 +56,8 @@ class LockOperationsTest {
     }
 
     @Test
-    @DisplayName("O6: one resource without a fence is enough to wait")
-    void waitsForAnUnfencedResource() {
+    @DisplayName("O5: each resource is fenced off, or reported as unfenced")
+    void reportsAnUnfencedResource() {
         start(operations.guard(fences("a", "c")).revoke(scene.revocation().resources(List.of("a", "b", "c"))));
         assertThat(steps).containsExactly(Kind.FENCED, Kind.UNFENCED, Kind.FENCED, Kind.TAKEN_OVER, Kind.WAITING);
         assertThat(server.heldBy("job")).isPresent();
@@ -82,10 +82,12 @@ class LockOperationsTest {
     }
 
     @Test
-    @DisplayName("O6: an operator can wait for the end of the lease despite a fence")
+    @DisplayName("O6: a fence does not shorten the wait, because it stops only guarded writes")
     void waitsDespiteAFence() {
-        start(operations.guard(fences("job")).revoke(scene.revocation().afterLease()));
+        start(operations.guard(fences("job")).revoke(scene.revocation()));
         assertThat(steps).containsExactly(Kind.FENCED, Kind.TAKEN_OVER, Kind.WAITING);
+        time.advanceTimeBy(LEASE_TIME.minusMillis(1));
+        assertThat(server.heldBy("job")).isPresent();
     }
 
     @Test
@@ -160,8 +162,8 @@ class LockOperationsTest {
     @Test
     @DisplayName("O6: permits have no fence, so their revocation waits")
     void revokesPermitsWithoutTheGuard() {
-        Scene permit = Scene.held(server.permits().orElseThrow(), "job");
-        start(operations.guard(fences("job")).permits().orElseThrow().revoke(permit.revocation()));
+        Scene permit = Scene.held(server.permits().orElseThrow(), "gpu");
+        start(operations.guard(fences("gpu")).permits().orElseThrow().revoke(permit.revocation()));
         assertThat(steps).containsExactly(Kind.UNFENCED, Kind.TAKEN_OVER, Kind.WAITING);
         assertThat(server.heldBy("job")).contains(scene.token().holder());
     }

@@ -90,7 +90,7 @@ class RevokeFaultsTest {
         Scene scene = Scene.held(backend);
         guard.advance(scene.name(), scene.token()).block(PATIENCE);
         InterruptedOperator operator = new InterruptedOperator(backend, guard, step, fault);
-        List<Kind> steps = Scene.kinds(operator.revoke(scene.revocation()));
+        List<Kind> steps = Scene.kinds(operator.revoke(scene.revocation().withoutWaiting()));
 
         if (fault == Fault.LOST_REQUEST || fault == Fault.LOST_REPLY) {
             assertThat(steps).containsExactly(Kind.FENCED, Kind.TAKEN_OVER, Kind.RELEASED, Kind.CHECKED);
@@ -102,7 +102,7 @@ class RevokeFaultsTest {
             assertThat(hold(backend, scene).map(ListedHold::isRevoked))
                     .isEqualTo(done.contains("release") ? Optional.empty() : Optional.of(done.contains("revoke")));
 
-            assertThat(Scene.kinds(operations(backend).revoke(scene.revocation())))
+            assertThat(Scene.kinds(operations(backend).revoke(scene.revocation().withoutWaiting())))
                     .endsWith(done.contains("release") ? Kind.ENDED : Kind.RELEASED, Kind.CHECKED);
         }
 

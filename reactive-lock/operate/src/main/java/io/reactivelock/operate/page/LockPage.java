@@ -159,12 +159,13 @@ public final class LockPage {
         Revocation revocation = Revocation.of(name, holder, token, required(fields, "reason"))
                 .by(operator)
                 .resources(resources);
-        Mono<ReleaseMoment> release = fields.containsKey("release")
-                ? Mono.just(ReleaseMoment.parse(required(fields, "release")))
-                : clients.describe(holder).map(ReleaseMoment::defaultFor);
+        Revocation chosen = switch (fields.getOrDefault("release", "lease")) {
+            case "lease" -> revocation;
+            case "now" -> revocation.withoutWaiting();
+            default -> throw new IllegalArgumentException("the release must be lease or now");
+        };
         String grant = source.kind() + " " + token + " " + name;
-        return new PageRevocation(source, viewer)
-                .start(release.map(choice -> choice.applyTo(revocation)), grant, revocations, waits);
+        return new PageRevocation(source, viewer).start(chosen, grant, revocations, waits);
     }
 
     private PageJson overview(PageViewer viewer) {

@@ -38,11 +38,10 @@ final class PageRevocation {
      * @param waits the revocations that wait for the end of a lease, by their grant. Such a wait can last for hours, so
      *     it leaves the limit, and replaces an earlier wait for its grant
      */
-    Mono<PageReply> start(
-            Mono<Revocation> revocation, String grant, RequestLimit limit, Map<String, Disposable> waits) {
+    Mono<PageReply> start(Revocation revocation, String grant, RequestLimit limit, Map<String, Disposable> waits) {
         Disposable.Swap running = Disposables.swap();
-        Mono<PageReply> work = revocation
-                .flatMapMany(source.operations()::revoke)
+        Mono<PageReply> work = source.operations()
+                .revoke(revocation)
                 .doOnNext(step -> {
                     steps.add(step);
                     if (step.kind() == RevokeStep.Kind.WAITING) {

@@ -69,16 +69,8 @@ record Row(
                 .put("token", Long.toString(hold.token()))
                 .put("permits", hold.permits())
                 .put("revoked", hold.isRevoked())
-                .put("release", viewer.operator() == null ? null : release(hold).toString())
                 .put("remaining", hold.remaining().toMillis())
                 .put("heldFor", millis(hold.heldFor()));
-    }
-
-    /** The client of a revoked grant is no longer known, and an earlier operator may have chosen to wait. */
-    private ReleaseMoment release(ListedHold hold) {
-        return hold.isRevoked()
-                ? ReleaseMoment.LEASE
-                : ReleaseMoment.defaultFor(clients.getOrDefault(hold.holder().client(), Optional.empty()));
     }
 
     private PageJson json(ListedWaiter waiter, PageViewer viewer) {

@@ -9,7 +9,7 @@ function askToFree(holder) {
   freeing = {lock, hold, fence, finished, state: 'asking', steps: []};
   at('reason').value = '';
   at('resources').value = lock.name;
-  at('free-choices').querySelector(`[value=${hold.release ?? 'lease'}]`).checked = true;
+  at('free-choices').querySelector('[value=lease]').checked = true;
   showFreeing();
   at('free').showModal();
 }
@@ -41,19 +41,14 @@ function plan({lock, hold, fence, finished}) {
   if (fence.state === 'unknown' || !ownName) {
     const doubt = fence.state === 'unknown' ? 'The fence cannot be read. If the guard still fails, nothing is freed.'
       : 'Name only resources that no other lock protects.';
-    const waits = {fence: [['Without a fence, nothing is handed on until the lease would have ended.']],
-      lease: [[wait]], now: []}[release()];
-    const risk = {fence: ' Behind fences, other work of this holder can overlap with the next holder.',
-      lease: '', now: ` ${overlap}`}[release()];
-    return {warning: doubt + risk, steps: [['The fence of each resource is raised, if it has one.'], takeOver,
-      ...waits, handOn]};
+    const raise = ['The fence of each resource is raised, if it has one.'];
+    return release() === 'lease'
+      ? {warning: doubt, steps: [raise, takeOver, [wait], handOn]}
+      : {warning: `${doubt} ${overlap}`, steps: [raise, takeOver, handOn]};
   }
   const cause = lock.kind === 'permits' ? 'Permits have no fence'
     : fence.state === 'none' ? 'This name has no fence' : 'This page has no guard';
-  const firstWrite = lock.kind !== 'permits' && fence.state === 'none'
-    ? ' If its first guarded write is still running, the revocation waits for it, and then continues as with a fence.'
-    : '';
-  const unfenced = `${cause}, so the holder can go on writing until it notices.${firstWrite}`;
+  const unfenced = `${cause}, so the holder can go on writing until it notices.`;
   return release() === 'now'
     ? {warning: `${unfenced} ${overlap}`, steps: [takeOver, handOn]}
     : {warning: unfenced, steps: [takeOver, [wait], handOn]};

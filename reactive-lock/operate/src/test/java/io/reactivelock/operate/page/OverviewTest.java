@@ -35,7 +35,7 @@ class OverviewTest extends PageScene {
     void showsAwaitedLocksFirstAndThenTheOldest() {
         FencingToken oldest = hold("job:old");
         seconds(5);
-        hold(backend.permits().orElseThrow(), "job:old", new Permits(2, 5));
+        hold(backend.permits().orElseThrow(), "job:shared", new Permits(2, 5));
         seconds(5);
         hold("order:2");
         hold("order:1");
@@ -46,7 +46,7 @@ class OverviewTest extends PageScene {
 
         JsonNode overview = overview(READER, 2);
 
-        assertThat(each(overview.get("rows"), "name")).containsExactly("order:2", "order:1", "job:old", "job:old");
+        assertThat(each(overview.get("rows"), "name")).containsExactly("order:2", "order:1", "job:old", "job:shared");
         assertThat(each(overview.get("rows"), "kind")).containsExactly("lock", "lock", "lock", "permits");
         assertThat(overview.at("/rows/2/holds/0/token").stringValue()).isEqualTo(Long.toString(oldest.value()));
         assertThat(overview.at("/rows/3/taken").asInt()).isEqualTo(2);

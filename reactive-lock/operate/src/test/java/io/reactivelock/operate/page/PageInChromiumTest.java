@@ -120,9 +120,10 @@ class PageInChromiumTest {
 
         browser.click("[data-free]");
         browser.awaitText("#free-plan", "refuses every further guarded write of billing on web-4", "orders on web-7");
-        browser.awaitText("#free-plan .warn", "other work of this holder can overlap");
         assertThat(browser.texts("#free-confirm:disabled")).hasSize(1);
         browser.press("the job hangs");
+        browser.click("[value=now]");
+        browser.awaitText("#free-plan .warn", "other work of this holder can overlap");
         browser.screenshot("asking");
         browser.click("#free-confirm");
         browser.awaitText("#free", "rejects all tokens", "The lock is released.", "Done.");

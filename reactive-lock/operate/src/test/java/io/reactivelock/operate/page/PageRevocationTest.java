@@ -8,7 +8,6 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -77,9 +76,9 @@ class PageRevocationTest extends PageScene {
 
     @ParameterizedTest
     @CsvSource({
-        "true, fence, released",
+        "true, now, released",
         "true, lease, waiting",
-        "false, fence, waiting",
+        "false, lease, waiting",
         "false, now, released",
     })
     @DisplayName("O6: has the choices of the command")
@@ -91,23 +90,12 @@ class PageRevocationTest extends PageScene {
         assertThat(steps(with("release", release))).element(2).isEqualTo(third);
     }
 
-    @ParameterizedTest
-    @CsvSource({"rlock backup, lease, waiting", "billing, fence, released"})
-    @DisplayName("waits for a program under rlock by default, because it may never check its token")
-    void waitsForAnRlockProgramByDefault(String application, String offered, String third) {
+    @Test
+    @DisplayName("O6: waits for the lease by default, even behind a fence")
+    void waitsByDefault() {
         guarded();
-        String client = "reactive-lock:client:"
-                + HexFormat.of().toHexDigits(grant.holder().client(), 12);
-        backend.notes()
-                .orElseThrow()
-                .write(client, 1, "1\n7\n" + application + "\nweb-4", LEASE_TIME)
-                .block();
 
-        assertThat(json(read(OPERATOR, "lock", "job"))
-                        .at("/lock/holds/0/release")
-                        .asString())
-                .isEqualTo(offered);
-        assertThat(steps(body)).element(2).isEqualTo(third);
+        assertThat(steps(body)).containsExactly("fenced", "taken_over", "waiting");
     }
 
     @Test
@@ -119,7 +107,7 @@ class PageRevocationTest extends PageScene {
         assertRefused(post(OPERATOR.masked("b"::equals), request, JSON), 403);
         assertRefused(post(OPERATOR, with("release", "soon"), JSON), 400);
 
-        assertThat(steps(request)).contains("released");
+        assertThat(steps(request)).containsExactly("fenced", "fenced", "taken_over", "waiting");
         assertThat(fencedOff).containsExactly("a", "b");
     }
 

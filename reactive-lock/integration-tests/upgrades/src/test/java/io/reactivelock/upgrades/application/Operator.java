@@ -49,18 +49,21 @@ public final class Operator {
         if (operations.hasNotes()) {
             report(application, operations);
         }
-        revoke(application, operations);
+        revoke(application);
     }
 
-    private static void revoke(Application application, LockOperations operations) {
+    private static void revoke(Application application) {
         Scenario.acquire(
                 application.backend(),
                 new AcquireCommand(REVOKED, REVOKED_HOLDER, application.leaseTime(), Scenario.TOKEN - 1, 1));
         if (application instanceof GuardedApplication guarded) {
             await(guarded.guard().advance(REVOKED, REVOKED_FENCE));
+            await(guarded.guard().fenceOff(REVOKED, Scenario.TOKEN));
         }
-        await(operations
-                .revoke(REVOCATION.afterLease())
+        // Without a guard, a revocation of any release waits after the take-over.
+        await(LockOperations.create(application.backend())
+                .timeout(PATIENCE)
+                .revoke(REVOCATION)
                 .filter(step -> step.kind() == RevokeStep.Kind.WAITING)
                 .next()
                 .single());

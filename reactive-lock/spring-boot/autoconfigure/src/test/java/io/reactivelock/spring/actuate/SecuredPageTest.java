@@ -146,6 +146,6 @@ class SecuredPageTest {
                 .uri(PATH)
                 .cookie("SESSION", session)
                 .contentType(MediaType.APPLICATION_JSON)
-                .bodyValue(LocksPageTest.revocation(lease));
+                .bodyValue(LocksPageTest.revocation(lease).replace("{", "{\"release\":\"now\","));
     }
 }
