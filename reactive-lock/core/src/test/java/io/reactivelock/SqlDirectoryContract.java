@@ -49,7 +49,7 @@ public abstract class SqlDirectoryContract {
     final void openBackends() {
         locks = backend();
         permits = locks.permits().orElseThrow();
-        both = List.of(locks, permits);
+        both = List.of(permits, locks); // permits are refused once a lock has their name
     }
 
     @Test

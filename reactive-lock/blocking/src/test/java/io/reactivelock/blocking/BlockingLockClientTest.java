@@ -212,7 +212,8 @@ class BlockingLockClientTest {
                 lease -> ThreadLeases.fencedBy(fence).size();
 
         assertThat(blocking.withLock(ORDER, count)).isOne();
-        assertThat(blocking.withLock(ORDER.permits(1, 2), count)).isZero();
+        assertThat(blocking.withLock(LockRequest.of("gpu").permits(1, 2), count))
+                .isZero();
         assertThat(blocking.unfenced().withLock(ORDER, count)).isZero();
         blocking.runWithLock(
                 ORDER,

@@ -81,6 +81,22 @@ interface PermitsRecipeContract extends RecipeContract {
     }
 
     @Test
+    @DisplayName("I9: a read lock is an error while its name is in use for a lock, and also after the lock's release")
+    default void rejectsPermitsWithTheNameOfALock() {
+        try (RecipeScene scene = new RecipeScene(this)) {
+            LockRequest read = ReadWriteLock.of(scene.request("a")).read();
+            Lease writer = scene.await(scene.first.acquire(scene.request("a")));
+            assertThatThrownBy(() -> scene.await(scene.second.tryAcquire(read)))
+                    .isInstanceOf(LockBackendException.class)
+                    .hasMessageContaining("give the permits another name");
+            scene.await(writer.release());
+            assertThatThrownBy(() -> scene.await(scene.second.acquire(read)))
+                    .isInstanceOf(LockBackendException.class)
+                    .hasMessageContaining("give the permits another name");
+        }
+    }
+
+    @Test
     @DisplayName("I4, A3: a cancel at any moment leaves no permit taken")
     default void aCancelLeavesNoPermitTaken() {
         try (RecipeScene scene = new RecipeScene(this)) {

@@ -30,7 +30,7 @@ class RecipesBlockingTest implements BlockingCanary {
         LockClient locks = LockClient.create(network);
         LockRequest request = LockRequest.of("a");
         LeaderElection election = LeaderElection.create(locks, "one");
-        ReadWriteLock readWrite = ReadWriteLock.of(request);
+        ReadWriteLock readWrite = ReadWriteLock.of(LockRequest.of("c"));
 
         Mono<Long> all = Flux.concat(
                         election.lead(request, term -> election.leader(request)),

@@ -48,6 +48,7 @@ final class InMemoryLock {
     private int limit = 1;
 
     private long lastToken;
+    private long lastAttempt;
     private @Nullable Holder lastReleased;
 
     /**
@@ -89,6 +90,7 @@ final class InMemoryLock {
     AttemptResult tryAcquire(AcquireCommand command, long now) {
         refresh(now);
         requireLimit(command);
+        lastAttempt = now;
         Held known = held.get(command.holder());
         if (known != null) {
             return renew(command.holder(), known, command.leaseTime(), now);
@@ -117,6 +119,12 @@ final class InMemoryLock {
         Waiter known = queue.get(command.holder());
         queue.put(command.holder(), new Waiter(command, client, known == null ? now : known.since, aliveUntil));
         return new AttemptResult.Queued(busy.remaining(), checkAfter, Duration.ofNanos(now));
+    }
+
+    /** Returns whether the lock is held, or was asked for within the last hour. */
+    boolean isInUse(long now) {
+        return held.values().stream().anyMatch(its -> now - its.expiresAt < 0)
+                || (lastToken > 0 && now - lastAttempt < TimeUnit.HOURS.toNanos(1));
     }
 
     void leave(Holder who, long now) {

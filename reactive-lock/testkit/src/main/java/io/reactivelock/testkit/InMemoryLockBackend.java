@@ -1,6 +1,7 @@
 package io.reactivelock.testkit;
 
 import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.Consistency;
@@ -62,9 +63,13 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
             new InMemoryLocks(signal -> listeners.forEach(listener -> listener.next(signal)));
     private final InMemoryDirectory directory = new InMemoryDirectory(locks, this::now);
 
-    private InMemoryLockBackend(Scheduler clock, @Nullable InMemoryLockBackend permits) {
+    /** The locks whose names the permits must not use. Null unless this instance is the permits backend. */
+    private final @Nullable InMemoryLocks exclusiveLocks;
+
+    private InMemoryLockBackend(Scheduler clock, @Nullable InMemoryLocks exclusiveLocks) {
         this.clock = clock;
-        this.permits = permits;
+        this.exclusiveLocks = exclusiveLocks;
+        this.permits = exclusiveLocks == null ? new InMemoryLockBackend(clock, locks) : null;
         notes = new InMemoryNotes(clock);
     }
 
@@ -80,7 +85,7 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
      * @return the server
      */
     public static InMemoryLockBackend create(Scheduler clock) {
-        return new InMemoryLockBackend(clock, new InMemoryLockBackend(clock, null));
+        return new InMemoryLockBackend(clock, null);
     }
 
     /** Returns a view of this server without a wait queue, so that waiters must poll. */
@@ -105,7 +110,7 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
         return Mono.fromSupplier(
-                () -> call(LockOperation.TRY_ACQUIRE, command.name(), lock -> lock.tryAcquire(command, now())));
+                () -> attempt(LockOperation.TRY_ACQUIRE, command.name(), lock -> lock.tryAcquire(command, now())));
     }
 
     @Override
@@ -114,8 +119,20 @@ public final class InMemoryLockBackend implements LockBackend, WaitQueue, LossSi
     }
 
     Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval, @Nullable Object client) {
-        return Mono.fromSupplier(() -> call(
+        return Mono.fromSupplier(() -> attempt(
                 LockOperation.ENQUEUE, command.name(), lock -> lock.enqueue(command, checkInterval, client, now())));
+    }
+
+    private AttemptResult attempt(LockOperation operation, String name, Function<InMemoryLock, AttemptResult> step) {
+        if (exclusiveLocks != null && exclusiveLocks.with(name, lock -> lock.isInUse(now()))) {
+            throw new LockBackendException(
+                    name,
+                    LockBackendException.Kind.PERMANENT,
+                    "a lock and permits with one name would not exclude each other; give the permits another name,"
+                            + " or replace the lock with all permits or a write lock",
+                    null);
+        }
+        return call(operation, name, step);
     }
 
     @Override

@@ -21,6 +21,7 @@ final class MySqlErrors {
     private static final int NO_TOKENS = 31002;
     static final int SHARED_SESSION = 31003;
     private static final int OTHER_LIMIT = 31004;
+    private static final int NAME_OF_A_LOCK = 31005;
 
     private static final int READ_ONLY = 1290;
     private static final int OUT_OF_RANGE = 1690;
@@ -122,6 +123,9 @@ final class MySqlErrors {
                 "a proxy shares the session of the listener with other connections"
                         + "; bypass it with MySqlLockBackend.create(pool, direct)";
             case OTHER_LIMIT -> "all requests for permits of one name need the same limit";
+            case NAME_OF_A_LOCK ->
+                "a lock and permits with one name would not exclude each other; give the permits another name,"
+                        + " or replace the lock with all permits or a write lock";
             case STATEMENT_LOG -> "the locks need binlog_format ROW or MIXED";
             default -> "MySQL rejected the statement";
         };

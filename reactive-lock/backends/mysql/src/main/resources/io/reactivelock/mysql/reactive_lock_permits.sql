@@ -2,7 +2,7 @@
 --
 -- called by       routines (reactive_lock_...)
 -- --------------  -----------------------------------------------------------------------------------------------------
--- this release    permit_acquire_1, permit_release_1, permit_clean_1
+-- this release    permit_acquire_2, permit_release_1, permit_clean_1
 -- other routines  permit_expire_1, permit_hand_off_1
 # /*
 DELIMITER //
@@ -104,13 +104,13 @@ END
 //
 
 -- Makes one attempt to acquire permits. Returns the same row as reactive_lock_acquire_1.
-CREATE PROCEDURE IF NOT EXISTS reactive_lock_permit_acquire_1(
+CREATE PROCEDURE IF NOT EXISTS reactive_lock_permit_acquire_2(
     p_name VARBINARY(512), p_holder BINARY(16), p_lease BIGINT, p_check BIGINT, p_client BINARY(16), p_claim BIGINT,
     p_above BIGINT, p_permits INT, p_limit INT)
 SQL SECURITY INVOKER
 BEGIN
     DECLARE v_limit, v_last, v_now, v_token, v_taken, v_waiting, v_first_end, v_first_free, v_place BIGINT;
-    DECLARE v_check, v_handed BIGINT DEFAULT 0;
+    DECLARE v_check, v_handed, v_locked_until BIGINT DEFAULT 0;
     DECLARE v_message VARCHAR(128);
     DECLARE v_bells MEDIUMBLOB DEFAULT '';
     CALL reactive_lock_begin_1();
@@ -140,9 +140,13 @@ BEGIN
             UPDATE reactive_lock_limit SET token = v_last WHERE name = p_name;
             SET v_handed = 1;
         END LOOP;
+        SELECT MAX(held_until) INTO v_locked_until FROM reactive_lock WHERE name = p_name;
         IF v_token IS NOT NULL THEN
             UPDATE reactive_lock_permit SET ends = v_now + 1000 * p_lease, handed_until = 0, client = p_client
             WHERE name = p_name AND holder = p_holder;
+        ELSEIF v_locked_until > v_now - 3600000000 THEN
+            SIGNAL SQLSTATE '45000'
+                SET MYSQL_ERRNO = 31005, MESSAGE_TEXT = 'a lock with this name was held within the last hour';
         ELSEIF v_first_end IS NOT NULL AND v_limit <> p_limit THEN
             SET v_message = CONCAT('permits are in use with limit ', v_limit, ', but the request has limit ', p_limit);
             SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = 31004, MESSAGE_TEXT = v_message;

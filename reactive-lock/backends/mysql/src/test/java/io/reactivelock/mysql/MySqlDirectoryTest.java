@@ -146,7 +146,7 @@ class MySqlDirectoryTest extends SqlDirectoryContract {
 
     private List<LockBackend> withRights(String rights) {
         LockBackend backend = fixture.backendOn(fixture.server.newUser(fixture.database, rights));
-        return List.of(backend, backend.permits().orElseThrow());
+        return List.of(backend.permits().orElseThrow(), backend);
     }
 
     @Override

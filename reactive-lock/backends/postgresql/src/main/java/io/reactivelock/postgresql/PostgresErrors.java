@@ -132,6 +132,13 @@ final class PostgresErrors {
                         error);
             case "RL004" ->
                 failed(what, Kind.PERMANENT, "all requests for permits of one name need the same limit", error);
+            case "RL005" ->
+                failed(
+                        what,
+                        Kind.PERMANENT,
+                        "a lock and permits with one name would not exclude each other; give the permits another name,"
+                                + " or replace the lock with all permits or a write lock",
+                        error);
             // Class 53: too many connections, out of memory, disk full.
             default ->
                 failed(

@@ -86,6 +86,15 @@ final class ScriptKeys {
         return key(prefix, name, suffix);
     }
 
+    /** Returns whether these are the keys of permits, whose script also reads the lock of the same name. */
+    boolean readsLock() {
+        return !suffix.isEmpty();
+    }
+
+    String lockOf(String name) {
+        return key(prefix, name, "");
+    }
+
     boolean hasLegacy() {
         return legacyPrefix != null;
     }

@@ -14,7 +14,7 @@
 --   a holder after a hand-off       "<end of its claim time> <time of the hand-off> <channel>"
 --   a channel that missed a grant   "<time of that hand-off>"; its waiters are skipped until their next attempt
 
-local time = ... -- server time in µs, 16 digits
+local time, has_lock = ... -- server time in µs, 16 digits; a function of permits.lua
 local queue = loadfile('queue.lua')(time)
 
 local NO_HOLDER = '................'
@@ -258,6 +258,8 @@ local function attempt(lock, request)
   if lease_end and lease_end > time then -- a repeated attempt keeps its token
     remove_lease(lock, request.holder)
     return grant(lock, request, count, token)
+  elseif has_lock(lock.key) then
+    error('LOCKNAME a lock has this name', 0)
   end
   local check_after
   repeat
@@ -338,7 +340,7 @@ local contended_key -- has waiters, so the rest of the batch tries no series on 
 -- first command that is neither a plain release nor a plain grant. Returns the replies.
 local function execute_series(key, value, first)
   local lock, replies, terms, request = key ~= contended_key and read(key, value), {}, nil, nil
-  if not lock or lock.contended then
+  if not lock or lock.contended or has_lock(key) then
     contended_key = key
     return replies
   end

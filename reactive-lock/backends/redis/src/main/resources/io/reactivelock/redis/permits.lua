@@ -1,7 +1,8 @@
 -- Runs a batch of commands on permits, in order. A command that fails does not affect the others. A grant is a single
 -- write, so a failed attempt has granted nothing.
 --
--- KEYS   the key of each command, then the keys of their queues. permit-rules.lua describes the stored values.
+-- KEYS   the key of each command, then the keys of their queues and of the locks with their names. permit-rules.lua
+--        describes the stored values.
 -- ARGV   one argument per command. A holder has 16 bytes, and times are in ms.
 --          <holder>-                                                        release
 --          <holder>!                                                        leave the queue, or release
@@ -18,6 +19,11 @@ local replies = {}
 local time                 -- server time in µs, 16 digits; read once per batch
 local terms, lease, expiry -- the last terms for a free name, and their lease and key expiry; nil with a token floor
 local execute, series      -- permit-rules.lua, once it is needed
+
+-- Returns whether the name of these permits is also in use for a lock, which would not exclude their holders.
+local function has_lock(key)
+  return (tonumber(try('PTTL', sub(key, 1, -#':permits' - 1))) or 0) > 0
+end
 
 while #replies < #ARGV do
   local i = #replies + 1
@@ -37,12 +43,12 @@ while #replies < #ARGV do
       lease = count and string.format('%.0f %s %s', time + lease_time * 1000, count, limit)
       expiry = count and string.format('%.0f', lease_time + retention)
     end
-    if is_free and lease and not try('PSETEX', key, expiry,
+    if is_free and lease and not has_lock(key) and not try('PSETEX', key, expiry,
         time .. '+' .. (value and sub(value, 18) or '................') .. holder .. lease).err then
       reply = time
     else
       if not execute then
-        execute, series = loadfile('permit-rules.lua')(time)
+        execute, series = loadfile('permit-rules.lua')(time, has_lock)
       end
       for offset, line in ipairs(KEYS[i + 1] == key and series(key, value, i) or {}) do
         replies[i + offset - 1] = line

@@ -164,8 +164,8 @@ class RedisAclTest {
 
     private static List<LockBackend> kinds(RedisLockBackend backend) {
         return List.of(
+                backend.permits().orElseThrow(), // first, because permits are refused once a lock has their name
                 backend,
-                backend.permits().orElseThrow(),
                 backend.keyPrefix("lock:new").legacyKeyPrefix("lock:old"));
     }
 

@@ -89,9 +89,9 @@ class RedisBlockingTest implements BlockingCanary {
         WaitQueue queue = permits.waitQueue().orElseThrow();
         return queue.signals()
                 .next()
-                .then(queue.enqueue(command("a", holder), CHECK))
-                .then(queue.enqueue(command("a", holder()), CHECK))
-                .then(permits.renew(List.of(renewal("a", holder))).then())
-                .then(permits.release("a", holder));
+                .then(queue.enqueue(command("b", holder), CHECK))
+                .then(queue.enqueue(command("b", holder()), CHECK))
+                .then(permits.renew(List.of(renewal("b", holder))).then())
+                .then(permits.release("b", holder));
     }
 }

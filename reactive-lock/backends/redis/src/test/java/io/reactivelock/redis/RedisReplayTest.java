@@ -100,7 +100,7 @@ class RedisReplayTest {
     @Test
     void reportsAGrantOfPermitsAsUnknown() {
         var permits = backend.permits().orElseThrow();
-        get(permits.tryAcquire(command("warm", holder())));
+        get(permits.tryAcquire(command("warm-permits", holder())));
 
         assertUnknown(permits.tryAcquire(command("a", holder)), () -> exists(":permits"));
     }
