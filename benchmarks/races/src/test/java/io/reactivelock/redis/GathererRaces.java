@@ -51,6 +51,7 @@ public final class GathererRaces {
         private final CommandBatcher gatherer = new CommandBatcher(
                 LazyConnection.owned("a server", () -> connection),
                 MasterCheck.trusting(),
+                new EvictionPolicy(),
                 ScriptKeys.ofLocks(new AtomicReference<>(RedisTopology.ONE_MASTER), "races", null),
                 SCRIPT);
         private final Caller first = new Caller();

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 record KeyPattern(String keyPrefix, String suffix) {
     private static final Pattern GLOB_CHARACTER = Pattern.compile("[*?\\[\\]\\\\]");
 
-    /** Returns the SCAN pattern for the names with this start. A key prefix and a suffix have no special characters. */
+    /** Returns the SCAN pattern for the names with this start. The key prefix and the suffix are not escaped. */
     String glob(String namePrefix) {
         Matcher start = GLOB_CHARACTER.matcher(ScriptKeys.tag(namePrefix));
         return keyPrefix + ":{" + start.replaceAll("\\\\$0") + "*}" + suffix;

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /**
- * Finds lock names with SCAN. A pass has one round for each key pattern on each master. Its cursor has a hash of
+ * Finds keys with SCAN. A pass has one round for each key pattern on each master. Its cursor has a hash of
  * the masters too: a SCAN cursor means nothing to another server, so a pass starts again after a failover.
  */
 final class KeyScan {
@@ -39,8 +39,14 @@ final class KeyScan {
         }
     }
 
-    /** The names that one SCAN found, held or not, and the cursor of the next step. */
-    record Step(List<String> names, @Nullable String next) {}
+    /** The keys that one SCAN found, and the cursor of the next step. */
+    record Step(
+            KeyPattern pattern, List<String> keys, @Nullable String next) {
+        /** Returns the lock names of the keys, held or not. */
+        List<String> names() {
+            return keys.stream().map(pattern::name).filter(Objects::nonNull).toList();
+        }
+    }
 
     KeyScan(List<KeyPattern> patterns) {
         this.patterns = patterns;
@@ -91,13 +97,11 @@ final class KeyScan {
                 .map(reply -> {
                     String scanCursor = reply.get(0);
                     int round = scanCursor.equals(START) ? from.round() + 1 : from.round();
-                    List<String> names = reply.stream()
-                            .skip(1)
-                            .map(pattern::name)
-                            .filter(Objects::nonNull)
-                            .toList();
                     boolean isLast = round == servers * patterns.size();
-                    return new Step(names, isLast ? null : new Position(from.masters(), round, scanCursor).text());
+                    return new Step(
+                            pattern,
+                            reply.subList(1, reply.size()),
+                            isLast ? null : new Position(from.masters(), round, scanCursor).text());
                 });
     }
 

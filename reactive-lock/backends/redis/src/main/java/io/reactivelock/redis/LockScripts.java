@@ -20,7 +20,7 @@ record LockScripts(RedisScript lock, RedisScript renew) {
         String prefix = declareLegacyPrefix(legacyKeyPrefix);
         return new LockScripts(
                 RedisScript.of(prefix
-                        + function("current(KEYS, ARGV)", "lock.lua")
+                        + function("lock(KEYS, ARGV)", "lock.lua")
                         + function("legacy_lock(key)", "legacy-keys.lua")
                         + RedisScript.source("bridge-lock.lua")),
                 RedisScript.of(prefix

@@ -47,6 +47,8 @@ final class RedisConnections {
     /** Runs the alarms of all backends on these connections. */
     final Scheduler timer = Alarm.newTimer();
 
+    final EvictionPolicy eviction = new EvictionPolicy();
+
     private final Mono<Void> close;
 
     /**
@@ -172,7 +174,7 @@ final class RedisConnections {
 
     private void commandsOpened(StatefulConnection<String, String> opened) {
         commandsMaster.watch(opened);
-        EvictionWarning.check(opened);
+        eviction.watch(opened);
         renewals.get().subscribe(ready -> {}, e -> LOG.debug("The first renewal will connect again", e));
     }
 
@@ -180,6 +182,7 @@ final class RedisConnections {
         timer.dispose();
         commandsMaster.stop();
         renewalsMaster.stop();
+        eviction.stop();
         return Mono.whenDelayError(commands.close(), renewals.close(), pubSub == null ? Mono.empty() : pubSub.close());
     }
 

@@ -44,7 +44,8 @@ final class RedisDirectory implements LockDirectory, LockListing {
 
     private RedisDirectory(RedisConnections connections, ScriptKeys keys, RedisScript script) {
         this.connections = connections;
-        this.batcher = new CommandBatcher(connections.commands, connections.commandsMaster, keys, script);
+        this.batcher = new CommandBatcher(
+                connections.commands, connections.commandsMaster, connections.eviction, keys, script);
         this.scan = new KeyScan(keys.patterns());
     }
 

@@ -23,6 +23,7 @@ import reactor.core.publisher.Mono;
 /** Stores the notes of locks. A note has its own key, so that a lock without a note costs nothing extra. */
 final class RedisNotes implements LockNotes {
     private static final RedisScript WRITE = RedisScript.load("note.lua");
+    private static final RedisScript READ = RedisScript.of("return redis.call('GET', KEYS[1])");
     private static final Pattern NOTE = Pattern.compile("(\\d+) (\\d+) (.*)", Pattern.DOTALL);
 
     private final String keyPrefix;
@@ -41,9 +42,7 @@ final class RedisNotes implements LockNotes {
                 Long.toString(ScriptFormat.millis(kept)).getBytes(US_ASCII));
         return Mono.defer(() -> {
             AtomicBoolean lostReply = new AtomicBoolean();
-            return call(
-                            name,
-                            connection -> WRITE.run(connection, List.of(key(name)), values, () -> lostReply.set(true)))
+            return call(name, connection -> run(WRITE, connection, name, values, () -> lostReply.set(true)))
                     .map("1"::equals)
                     .onErrorMap(LockBackendException.class, e -> lostReply.get() ? RedisErrors.afterLostReply(e) : e);
         });
@@ -51,19 +50,37 @@ final class RedisNotes implements LockNotes {
 
     @Override
     public Mono<LockNote> read(String name) {
-        return call(
-                name,
-                connection -> RedisScript.send(
-                                connection,
-                                CommandType.GET,
-                                () -> RedisScript.args().addKey(key(name)))
-                        .flatMap(RedisNotes::parse));
+        return call(name, connection -> get(connection, name).flatMap(RedisNotes::parse));
+    }
+
+    /** Needs a script only to restore an evicted note. */
+    private Mono<String> get(StatefulConnection<String, String> connection, String name) {
+        return connections.eviction.needsCopies()
+                ? run(READ, connection, name, List.of(), () -> {})
+                : RedisScript.send(
+                        connection, CommandType.GET, () -> RedisScript.args().addKey(key(name)));
+    }
+
+    private Mono<String> run(
+            RedisScript script,
+            StatefulConnection<String, String> connection,
+            String name,
+            List<byte[]> values,
+            Runnable onLostReply) {
+        RedisScript chosen = connections.eviction.protect(script);
+        String key = key(name);
+        Mono<String> withOneKey = chosen.run(connection, List.of(key), values, onLostReply);
+        return chosen.keepsCopies
+                ? chosen.run(connection, List.of(key, key + ScriptKeys.COPY), values, onLostReply)
+                        .onErrorResume(RedisErrors::isSlotMoving, e -> withOneKey)
+                : withOneKey;
     }
 
     private <T> Mono<T> call(String name, Function<StatefulConnection<String, String>, Mono<T>> command) {
         return connections
                 .commands
                 .get()
+                .delayUntil(connection -> connections.eviction.check(connections.commands, connection))
                 .flatMap(connection -> {
                     RedisException refusal = connections.commandsMaster.refusal(connection);
                     return connections.commands.watch(

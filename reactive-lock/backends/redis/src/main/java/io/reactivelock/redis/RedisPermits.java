@@ -37,7 +37,8 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
 
     RedisPermits(RedisConnections connections, RedisOptions options, String channel, Mono<Void> ping, Scheduler timer) {
         super(connections, options, ScriptKeys.ofPermits(connections.discovered, options.keyPrefix()), SCRIPT, channel);
-        this.renewals = new CommandBatcher(connections.renewals, connections.renewalsMaster, batcher.keys, SCRIPT);
+        this.renewals = new CommandBatcher(
+                connections.renewals, connections.renewalsMaster, connections.eviction, batcher.keys, SCRIPT);
         this.ping = ping;
         this.directory = RedisDirectory.ofPermits(connections, batcher.keys);
         LocalTurns turns = new LocalTurns();

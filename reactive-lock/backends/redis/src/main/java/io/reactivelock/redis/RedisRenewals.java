@@ -27,6 +27,7 @@ final class RedisRenewals {
     private final RedisScript script;
     private final ScriptKeys keys;
     private final MasterCheck master;
+    private final EvictionPolicy eviction;
     private final LazyConnection<?> source;
     private final RenewalNotices notices;
 
@@ -34,6 +35,7 @@ final class RedisRenewals {
         this.script = script;
         this.keys = keys;
         this.master = connections.renewalsMaster;
+        this.eviction = connections.eviction;
         this.source = connections.renewals;
         this.notices = new RenewalNotices(source, connections.timer);
     }
@@ -73,20 +75,22 @@ final class RedisRenewals {
 
     private Flux<RenewalResult> call(
             StatefulConnection<String, String> connection, List<Renewal> call, ScriptKeys.Scope scope) {
-        List<String> declared = keys.ofRenewals(call.stream().map(Renewal::name).toList(), scope);
+        RedisScript chosen = eviction.protect(script);
+        List<String> declared = keys.ofRenewals(call.stream().map(Renewal::name).toList(), scope, chosen.keepsCopies);
         List<byte[]> values = new ArrayList<>(2 * call.size());
         for (Renewal renewal : call) {
             values.add(bytes(renewal.holder()));
             values.add(Long.toString(ScriptFormat.millis(renewal.leaseTime())).getBytes(US_ASCII));
         }
         AtomicBoolean lostReply = new AtomicBoolean();
-        Mono<String> sent = script.run(connection, declared, values, () -> lostReply.set(true));
+        Mono<String> sent = chosen.run(connection, declared, values, () -> lostReply.set(true))
+                .map(reply -> UnsentMessages.forward(connection, reply));
         return source.watch(connection, sent.flatMap(master::confirm))
                 .doOnNext(reply -> notices.collect(declared.get(0), reply))
                 .flatMapMany(reply -> Flux.range(0, call.size()).map(i -> result(call.get(i), reply.charAt(i) == '1')))
                 // While a slot moves, a node rejects keys that are on two nodes, but it redirects a single key.
                 .onErrorResume(
-                        e -> (call.size() > 1 || keys.renewalsReadQueues(scope)) && RedisErrors.isSlotMoving(e),
+                        e -> scope != ScriptKeys.Scope.MOVING_SLOT && RedisErrors.isSlotMoving(e),
                         e -> send(connection, call.stream().map(List::of).toList(), ScriptKeys.Scope.MOVING_SLOT))
                 .onErrorResume(e -> keys.narrow(scope, e) == ScriptKeys.Scope.SLOT, e -> renew(connection, call))
                 .onErrorMap(e -> RedisErrors.map(call.get(0).name(), source.server(), e))
@@ -103,7 +107,7 @@ final class RedisRenewals {
     Mono<Void> ping(StatefulConnection<String, String> connection) {
         return script.run(
                         connection,
-                        keys.ofRenewals(List.of("ping"), ScriptKeys.Scope.MOVING_SLOT),
+                        keys.ofRenewals(List.of("ping"), ScriptKeys.Scope.MOVING_SLOT, false),
                         List.of(bytes(NO_HOLDER), bytes(NO_HOLDER)))
                 .then();
     }

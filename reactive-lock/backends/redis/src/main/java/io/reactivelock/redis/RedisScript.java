@@ -1,5 +1,7 @@
 package io.reactivelock.redis;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.codec.Base16;
@@ -14,11 +16,15 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** Loads a Lua script, and sends scripts and plain commands. Text is UTF-8, regardless of the connection's codec. */
 final class RedisScript {
     private static final Pattern LOADFILE = Pattern.compile("loadfile\\('([a-z-]+\\.lua)'\\)");
+
+    /** Read in advance, because {@link #withCopies} runs on an event loop. */
+    private static final String COPIES = source("copies.lua");
 
     /** The first argument of EVAL. */
     final byte[] text;
@@ -26,7 +32,13 @@ final class RedisScript {
     /** The first argument of EVALSHA. A server knows the digest once it has run the text. */
     final byte[] digest;
 
-    private RedisScript(byte[] text) {
+    /** Whether a call must declare the copies of its keys, after all other keys. */
+    final boolean keepsCopies;
+
+    private volatile @Nullable RedisScript withCopies;
+
+    private RedisScript(byte[] text, boolean keepsCopies) {
+        this.keepsCopies = keepsCopies;
         this.text = text;
         this.digest = ScriptFormat.bytes(Base16.digest(text));
     }
@@ -35,8 +47,20 @@ final class RedisScript {
         return of(source(resource));
     }
 
+    /** Declares the variable of {@code publish.lua} before the source. */
     static RedisScript of(String source) {
-        return new RedisScript(ScriptFormat.bytes(source));
+        return new RedisScript(ScriptFormat.bytes("local UNSENT = ''\n" + source), false);
+    }
+
+    /** Returns this script inside {@code copies.lua}, which protects its keys from eviction. */
+    RedisScript withCopies() {
+        RedisScript wrapped = withCopies;
+        if (wrapped == null) {
+            String run = "local function run(KEYS, ARGV)\n" + new String(text, UTF_8) + "\nend\n";
+            wrapped = new RedisScript(ScriptFormat.bytes(run + COPIES), true);
+            withCopies = wrapped;
+        }
+        return wrapped;
     }
 
     /** Reads a script. Redis has no files, so each {@code loadfile('name.lua')} becomes that file as a function. */

@@ -23,6 +23,8 @@ abstract class ScriptBackend implements LockBackend {
     /** The pub/sub channel on which this client learns of hand-offs to its waiters. */
     final String channel;
 
+    private final CopySweep sweep;
+
     /** Most attempts of a client ask for the same, so the last encoding is reused. */
     private volatile @Nullable EncodedAttempt last;
 
@@ -49,8 +51,10 @@ abstract class ScriptBackend implements LockBackend {
     ScriptBackend(
             RedisConnections connections, RedisOptions options, ScriptKeys keys, RedisScript script, String channel) {
         this.options = options;
-        this.batcher = new CommandBatcher(connections.commands, connections.commandsMaster, keys, script);
+        this.batcher = new CommandBatcher(
+                connections.commands, connections.commandsMaster, connections.eviction, keys, script);
         this.channel = channel;
+        this.sweep = new CopySweep(options.keyPrefix(), connections);
     }
 
     /**
@@ -81,6 +85,7 @@ abstract class ScriptBackend implements LockBackend {
     }
 
     final Mono<AttemptResult> attempt(AcquireCommand command, @Nullable Duration checkInterval, int stretch) {
+        sweep.schedule();
         Mono<AttemptResult> attempt =
                 LockCommand.of(batcher, templateOf(command, checkInterval, stretch), command.name(), command.holder());
         Replicas replicas = options.replicas();

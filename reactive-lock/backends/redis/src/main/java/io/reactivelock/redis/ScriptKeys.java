@@ -19,6 +19,10 @@ final class ScriptKeys {
         MOVING_SLOT
     }
 
+    /** The suffix of a key's copy; see {@code copies.lua}. */
+    static final String COPY = ":copy";
+
+    static final byte[][] COPY_SUFFIX = bytes(COPY);
     static final byte[][] QUEUE_SUFFIXES = bytes(":wait", ":waiters");
     static final byte[][] LEGACY_SUFFIXES = bytes(":lock", ":token", ":wait", ":waiters");
     private static final byte[][] NONE = {};
@@ -110,7 +114,7 @@ final class ScriptKeys {
     }
 
     /** Returns the keys for a call of {@code renew.lua}. */
-    List<String> ofRenewals(List<String> names, Scope scope) {
+    List<String> ofRenewals(List<String> names, Scope scope, boolean withCopies) {
         List<String> keys = new ArrayList<>(names.size() + 1);
         names.forEach(name -> keys.add(of(name)));
         if (hasLegacy()) {
@@ -121,11 +125,14 @@ final class ScriptKeys {
         } else if (renewalsReadQueues(scope)) {
             names.forEach(name -> keys.addAll(List.of(of(name) + ":wait", of(name) + ":waiters")));
         }
+        if (withCopies && scope != Scope.MOVING_SLOT) {
+            names.forEach(name -> keys.add(of(name) + COPY));
+        }
         return keys;
     }
 
     /** Returns whether a renewal looks for the quiet waiters of {@link ClusterWaiters}. */
-    boolean renewalsReadQueues(Scope scope) {
+    private boolean renewalsReadQueues(Scope scope) {
         return scope == Scope.SLOT && topology() == RedisTopology.CLUSTER && !hasLegacy();
     }
 

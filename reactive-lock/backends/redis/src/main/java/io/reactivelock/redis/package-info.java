@@ -20,6 +20,8 @@
  * {@code PermitLines} delays their attempts while the client's own requests use up the limit. {@code ClusterWaiters}
  * spares the checks of idle waiters in a Cluster. {@code RedisRenewals} runs {@code renew.lua} on a second connection.
  *
+ * <p>If {@code EvictionPolicy} finds that the server may evict keys, each script runs inside {@code copies.lua}.
+ *
  * <p>The header of each script describes its formats. Clients of different versions share a server, so stored values
  * and published messages must not change.
  */

@@ -1,5 +1,5 @@
 -- Runs the commands of lock.lua on both key formats, each in one atomic step. KEYS, ARGV and the reply are as in
--- lock.lua, without heartbeats. LockScripts provides lock.lua as current(KEYS, ARGV), and legacy-keys.lua as
+-- lock.lua, without heartbeats. LockScripts provides lock.lua as lock(KEYS, ARGV), and legacy-keys.lua as
 -- legacy_lock(key).
 --
 -- A holder takes the legacy lock first, and keeps it while it waits for the current lock. The fixed order rules out
@@ -7,6 +7,11 @@
 -- A hand-off grants one format only. The waiter has to confirm it with another attempt.
 
 local match, sub, format = string.match, string.sub, string.format
+
+-- Runs one command on the current format. Its unsent messages stay in UNSENT until the end of the batch.
+local function current(keys, commands)
+  return match(lock(keys, commands), '^[^\n]*')
+end
 
 local function minus_one(digits)
   local head, digit, zeros = match(digits, '^(%d*)([1-9])(0*)$')
@@ -72,4 +77,4 @@ for i, command in ipairs(ARGV) do
   replies[i] = done and reply
     or '-' .. string.gsub(type(reply) == 'table' and reply.err or tostring(reply), '[\r\n]', ' ')
 end
-return table.concat(replies, '\n')
+return table.concat(replies, '\n') .. UNSENT

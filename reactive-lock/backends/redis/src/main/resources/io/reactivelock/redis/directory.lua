@@ -139,4 +139,4 @@ local replies = {}
 for i, command in ipairs(ARGV) do
   replies[i] = queue.reply_line(pcall(execute, KEYS[i], command))
 end
-return table.concat(replies, '\n')
+return table.concat(replies, '\n') .. UNSENT

@@ -18,6 +18,7 @@ local PLACES = 8                     -- a waiter so many places back checks half
 local MAX_DEAD = 64                  -- how many dead waiters one command removes
 
 local call, try, match, sub, format = redis.call, redis.pcall, string.match, string.sub, string.format
+local publish = loadfile('publish.lua')
 local stem = LEGACY_PREFIX .. ':' .. match(key, '{.*')
 local lock_key, token_key = stem .. ':lock', stem .. ':token'
 local wait_key, waiters_key = stem .. ':wait', stem .. ':waiters'
@@ -117,7 +118,7 @@ local function next_turn(asking)
       match(type(entry) == 'string' and entry or '', '^%d+ (%d+) (%d+) (%d+) (%d+) (%S+) %d$')
     if dead_after and first ~= owner and greater(dead_after, time)
       and pcall(store, first, claim, next_token(floor), count, channel) then
-      try('PUBLISH', channel, table.concat({first, token, count, waiting and '1' or '0', claim, time}, ' '))
+      publish(channel, table.concat({first, token, count, waiting and '1' or '0', claim, time}, ' '))
       return first
     end
   end
@@ -173,7 +174,7 @@ function lock.enqueue(holder, interval, claim, channel, receivers)
     waiting = true
     write_record()
     if home and home ~= '' then
-      try('PUBLISH', home, owner)
+      publish(home, owner)
     end
   end
   return format('q%.0f %.0f %s', lock.remaining(), check_after, time)

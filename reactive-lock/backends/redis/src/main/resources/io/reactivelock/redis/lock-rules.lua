@@ -217,7 +217,7 @@ local function attempt(lock, request, interval)
       left = pass_on(lock, request) or 1
     elseif check_after and not lock.contended then
       if lock.channel ~= '' then
-        try('PUBLISH', lock.channel, queue.hex(lock.holder)) -- asks the holder of a block to cut its hand-offs short
+        queue.publish(lock.channel, queue.hex(lock.holder)) -- asks the holder of a block to cut its hand-offs short
       end
       lock.contended = true
       write(lock)
@@ -284,7 +284,7 @@ local function heartbeat(channel, previous)
     end
     try('PEXPIRE', clients_key, queue.RETENTION)
   end
-  try('PUBLISH', channel, previous and time - previous < SILENCE and '' or '?')
+  queue.publish(channel, previous and time - previous < SILENCE and '' or '?')
   call('PSETEX', channel, queue.RETENTION, time)
   return reply
 end

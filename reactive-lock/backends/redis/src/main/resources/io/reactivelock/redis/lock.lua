@@ -19,6 +19,7 @@
 --          1 or 0                                               released, or not held
 --          d[ <key in hex>]...                                  heartbeat, with the locks that are due
 --          -<code> <text>                                       failed
+--        The lines of publish.lua follow.
 --
 -- A lean batch has several commands, and declares only their own keys. It ends before the first command that needs more
 -- than the fast path, so its reply can have fewer lines. The client repeats the rest with all keys.
@@ -65,8 +66,8 @@ for i = 1, count do
     end
   end
   if count == 1 then
-    return reply
+    return reply .. UNSENT
   end
   commands[i] = reply -- a new table would have to grow
 end
-return table.concat(commands, '\n')
+return table.concat(commands, '\n') .. UNSENT

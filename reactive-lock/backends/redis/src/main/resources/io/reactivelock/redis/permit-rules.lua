@@ -109,7 +109,7 @@ local function skip_client(lock, channel, missed_at)
   if call('PTTL', waiters) < 0 then
     call('PEXPIRE', waiters, queue.RETENTION)
   end
-  try('PUBLISH', channel, '?')
+  queue.publish(channel, '?')
 end
 
 -- Removes the leases that have ended, and finds the earliest end of the others. A lease that ended with its claim time

@@ -58,4 +58,4 @@ while #replies < #ARGV do
   end
   replies[i] = reply
 end
-return table.concat(replies, '\n')
+return table.concat(replies, '\n') .. UNSENT

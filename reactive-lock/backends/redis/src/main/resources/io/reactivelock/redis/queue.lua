@@ -14,6 +14,7 @@ local MISSED_CHECKS = 3  -- a waiter that stays silent for so many intervals is 
 local PLACES = 8         -- a waiter so many places back checks half as often as the first
 
 local call, try, sub, format = redis.call, redis.pcall, string.sub, string.format
+local publish = loadfile('publish.lua')
 
 local function greater(a, b)
   if #a ~= #b then
@@ -67,7 +68,7 @@ end
 -- The time is useless to a waiter that sent its attempt to another server, so the caller can omit it.
 local function publish_hand_off(waiter, token, count, contended, with_time)
   local words = {hex(waiter.holder), token, count, contended and '1' or '0', waiter.claim, with_time and time or nil}
-  return try('PUBLISH', waiter.channel, table.concat(words, ' '))
+  return publish(waiter.channel, table.concat(words, ' '))
 end
 
 -- Replaces a value and keeps its expiry. A release must succeed on a server that is out of memory, but such a server
@@ -87,5 +88,5 @@ end
 
 return {
   RETENTION = RETENTION, add = add, next_token = next_token, hex = hex, enqueue = enqueue,
-  publish_hand_off = publish_hand_off, overwrite = overwrite, reply_line = reply_line,
+  publish = publish, publish_hand_off = publish_hand_off, overwrite = overwrite, reply_line = reply_line,
 }

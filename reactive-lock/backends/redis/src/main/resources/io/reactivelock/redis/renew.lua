@@ -33,7 +33,8 @@ local function notify(lock, is_earlier)
   end
   local waiter = string.format(string.rep('%02x', #first), string.byte(first, 1, -1))
   if is_earlier then
-    redis.pcall('PUBLISH', channel, '?' .. waiter)
+    local publish = loadfile('publish.lua')
+    publish(channel, '?' .. waiter)
   else
     now = now or redis.call('TIME')
     notices[#notices + 1] = string.format('%s %s %s%06d %s', channel, waiter, now[1], now[2], lease_time)
@@ -61,4 +62,4 @@ for i = 1, count do
     renewed[i] = 0
   end
 end
-return table.concat(renewed) .. table.concat(notices, '\n')
+return table.concat(renewed) .. table.concat(notices, '\n') .. UNSENT

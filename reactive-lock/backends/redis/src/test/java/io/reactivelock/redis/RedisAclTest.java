@@ -47,8 +47,8 @@ import reactor.core.publisher.Mono;
 /** The permissions in docs/stores/redis.md are sufficient, and each is needed. The server's ACL log shows refusals. */
 @Tag("full")
 class RedisAclTest {
-    /** Optional commands: Lettuce's handshake, the PING after a silence, and INFO for the eviction warning. */
-    private static final Set<String> OPTIONAL = Set.of("hello", "client", "info", "ping");
+    /** Optional commands: Lettuce's handshake, the PING after a silence, and INFO and SCAN for servers that evict. */
+    private static final Set<String> OPTIONAL = Set.of("hello", "client", "info", "ping", "scan");
 
     private static final LockRequest REQUEST =
             LockRequest.of("a").renewalInterval(Duration.ofMillis(40)).waitTime(PATIENCE);
@@ -83,7 +83,7 @@ class RedisAclTest {
     }
 
     static Stream<String> commands() throws IOException {
-        return rules().filter(rule -> rule.startsWith("+"));
+        return rules().filter(rule -> rule.startsWith("+") && !OPTIONAL.contains(rule.substring(1)));
     }
 
     @Test

@@ -241,14 +241,6 @@ class RedisConnectionTest {
     void asksForTheEvictionPolicy() {
         RedisLockBackend backend = RedisLockBackend.create(client);
         try (StatefulRedisConnection<String, String> connection = client.connect()) {
-            assertThat(EvictionWarning.policy(connection.sync().info("memory"))).isNull();
-            connection.sync().configSet("maxmemory-policy", "volatile-ttl");
-            assertThat(EvictionWarning.policy(connection.sync().info("memory"))).isNull();
-            connection.sync().configSet("maxmemory", "1000000000");
-            assertThat(EvictionWarning.policy(connection.sync().info("memory"))).isEqualTo("volatile-ttl");
-            connection.sync().configSet("maxmemory-policy", "noeviction");
-            assertThat(EvictionWarning.policy(connection.sync().info("memory"))).isNull();
-
             connection.sync().configResetstat();
             for (int i = 0; i < 3; i++) {
                 Holder holder = holder();

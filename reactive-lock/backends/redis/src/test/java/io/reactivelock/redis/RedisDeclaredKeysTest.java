@@ -36,6 +36,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 
 /** Compares the keys that each script call declares with the keys that MONITOR shows it to use. */
@@ -44,10 +46,11 @@ class RedisDeclaredKeysTest {
     private static final Pattern WORD = Pattern.compile("\"((?:[^\"\\\\]++|\\\\.)*+)\"");
     private static final Duration LONG = Duration.ofMinutes(10);
 
-    @Test
+    @ParameterizedTest
+    @ValueSource(strings = {"noeviction", "volatile-lru"})
     @DisplayName("locks, heartbeats, permits, notes, the directory and the bridge touch declared keys only")
-    void scriptsTouchOnlyDeclaredKeys() throws IOException {
-        try (RedisServer server = RedisServer.start();
+    void scriptsTouchOnlyDeclaredKeys(String policy) throws IOException {
+        try (RedisServer server = RedisServer.start("maxmemory-policy " + policy);
                 RedisFixture fixture = new RedisFixture(server)) {
             assertThat(usedKeys(server, fixture))
                     .contains(
