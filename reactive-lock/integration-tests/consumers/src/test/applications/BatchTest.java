@@ -36,18 +36,24 @@ class BatchTest {
     @Import(Nightly.class)
     static class Application {
         @Bean
-        Job job(JobRepository repository, PlatformTransactionManager transactions, DataSource source, JdbcTemplate sql) {
+        Job job(
+                JobRepository repository,
+                PlatformTransactionManager transactions,
+                DataSource source,
+                JdbcTemplate sql) {
             JdbcCursorItemReader<Integer> reader =
                     new JdbcCursorItemReader<>(source, "SELECT generate_series(1, 6)", (row, index) -> row.getInt(1));
             reader.setName("numbers");
             return new JobBuilder("nightly", repository)
-                    .start(new StepBuilder("sell", repository).<Integer, Integer>chunk(2)
+                    .start(new StepBuilder("sell", repository)
+                            .<Integer, Integer>chunk(2)
                             .transactionManager(transactions)
                             .reader(reader)
                             .writer(chunk -> {
                                 chunk.forEach(item -> sql.update(Site.sale("plain", "apple")));
                                 if (chunk.getItems().contains(3) && LOSES.getAndSet(false)) {
-                                    SITE.overtake(HeldLock.current().orElseThrow()).block(PATIENCE);
+                                    SITE.overtake(HeldLock.current().orElseThrow())
+                                            .block(PATIENCE);
                                 }
                             })
                             .build())
@@ -56,14 +62,23 @@ class BatchTest {
     }
 
     static class Nightly {
-        @Autowired JobRepository repository;
-        @Autowired JobOperator operator;
-        @Autowired Job job;
+        @Autowired
+        JobRepository repository;
+
+        @Autowired
+        JobOperator operator;
+
+        @Autowired
+        Job job;
 
         @Locked("job:nightly")
         public BatchStatus run() throws Exception {
             repository.findRunningJobExecutions(job.getName()).forEach(operator::recover);
-            return operator.start(job, new JobParametersBuilder().addString("day", "monday").toJobParameters())
+            return operator.start(
+                            job,
+                            new JobParametersBuilder()
+                                    .addString("day", "monday")
+                                    .toJobParameters())
                     .getStatus();
         }
     }
@@ -77,13 +92,13 @@ class BatchTest {
                         "spring.datasource.username=" + SITE.user(),
                         "spring.datasource.password=" + SITE.password(),
                         "spring.batch.job.enabled=false",
-                        "spring.batch.jdbc.initialize-schema=always",
-                        "reactive-lock.initialize-schema=always")
+                        "spring.batch.jdbc.initialize-schema=always")
                 .run()) {
             Nightly nightly = context.getBean(Nightly.class);
             catchThrowable(nightly::run);
             assertThat(SITE.sold("plain", "apple")).isEqualTo(2);
-            assertThat(SITE.number("SELECT count(*) FROM batch_job_execution WHERE status = 'STARTED'")).isOne();
+            assertThat(SITE.number("SELECT count(*) FROM batch_job_execution WHERE status = 'STARTED'"))
+                    .isOne();
 
             assertThat(nightly.run()).isEqualTo(BatchStatus.COMPLETED);
 

@@ -35,14 +35,17 @@ class R2dbcSlicesTest {
     }
 
     @Nested
-    @DataR2dbcTest(properties = "reactive-lock.initialize-schema=always")
+    @DataR2dbcTest
     @AutoConfigureReactiveLock
     @Import(Checkout.class)
     class Data {
         @Test
         void advancesTheFence(@Autowired Checkout checkout, @Autowired DatabaseClient sql) {
             assertThat(checkout.sell().block(PATIENCE)).isEqualTo("item:apple");
-            assertThat(sql.sql("SELECT 1 FROM fencing_guard WHERE resource = 'item:apple'").fetch().one().block(PATIENCE))
+            assertThat(sql.sql("SELECT 1 FROM fencing_guard WHERE resource = 'item:apple'")
+                            .fetch()
+                            .one()
+                            .block(PATIENCE))
                     .isNotNull();
         }
     }
@@ -54,8 +57,14 @@ class R2dbcSlicesTest {
     class Web {
         @Test
         void takesTheLock(@Autowired WebTestClient web) {
-            web.mutate().responseTimeout(PATIENCE).build().post().uri("/sales").exchange()
-                    .expectBody(String.class).isEqualTo("item:apple");
+            web.mutate()
+                    .responseTimeout(PATIENCE)
+                    .build()
+                    .post()
+                    .uri("/sales")
+                    .exchange()
+                    .expectBody(String.class)
+                    .isEqualTo("item:apple");
         }
     }
 

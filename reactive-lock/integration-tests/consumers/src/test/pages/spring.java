@@ -19,7 +19,7 @@ class Trial implements ApplicationRunner {
     @Override
     public void run(ApplicationArguments arguments) {
         System.out.println("Left: " + checkout.sell("apple").block().units());
-        // the programs of other pages have a table of this name, which is not enforced
+        // the programs of other pages have a table of this name
         database.sql("DROP TABLE item CASCADE").then().block();
     }
 }

@@ -5,7 +5,6 @@ spring:
     mode: always
     schema-locations: classpath:payments.sql
 reactive-lock:
-  initialize-schema: always
   # the service takes no locks, so it needs no Redis
   warm-up: off
 management.health:

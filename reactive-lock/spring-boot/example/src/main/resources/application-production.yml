@@ -7,4 +7,3 @@ spring:
     url: ${DB_URL}
     username: shop
     password: ${DB_PASSWORD}
-reactive-lock.fencing.required: true       # startup fails if a locked method would run unfenced

@@ -12,5 +12,5 @@ CREATE TABLE IF NOT EXISTS review (
 );
 CREATE TABLE IF NOT EXISTS inventory (counted_at timestamp with time zone NOT NULL, units bigint NOT NULL);
 
--- Insert only once, because the enforced table later rejects writes that bypass the guard.
+-- Insert only once, because in production the enforced table later rejects writes that bypass the guard.
 INSERT INTO product SELECT '4711', 150 WHERE NOT EXISTS (SELECT 1 FROM product);

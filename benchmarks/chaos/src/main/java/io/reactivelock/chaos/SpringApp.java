@@ -41,8 +41,6 @@ record SpringApp(LockedService service, SplitBackend store) {
                 Load.WAIT_TIME,
                 "reactive-lock.defaults.max-hold",
                 MAX_HOLD,
-                "reactive-lock.fencing.required",
-                true,
                 "reactive-lock.fencing.lock-timeout",
                 options.lockTimeout(),
                 "reactive-lock.fencing.reply-timeout",

@@ -58,7 +58,6 @@ public enum Difference {
     BLIND_MERGE("Blind merge", Guarantee.EARLIER_ENTITY, QUARKUS_REACTIVE, QUARKUS_ORM),
     NO_ENTITY_CACHE("No bypass", Guarantee.CACHED_ENTITY, SPRING_REACTIVE),
     CACHED_READS("Cached reads", Guarantee.CACHED_ENTITY, SPRING_JPA, QUARKUS_REACTIVE, QUARKUS_ORM),
-    OPTIONAL_SCHEMA("Optional schema", Guarantee.MISSING_SCHEMA, SPRING_REACTIVE),
     STORE_IN_READINESS("Readiness", Guarantee.READINESS, QUARKUS_REACTIVE, QUARKUS_ORM);
 
     private final String title;

@@ -24,10 +24,10 @@ public enum Guarantee {
 
     EARLIER_ENTITY("Saving an entity from before the lock loses no update", Contract.ENTITIES),
     CACHED_ENTITY("Hibernate's second-level cache loses no update", Contract.FRAMEWORK),
-    STARTUP("Startup needs no Redis, and no database unless it changes the schema", Contract.FRAMEWORK),
-    MISSING_SCHEMA("A missing schema is reported at startup", Contract.FRAMEWORK),
+    STARTUP("Startup needs neither Redis nor the database", Contract.FRAMEWORK),
+    MISSING_SCHEMA("A missing schema that may not be created fails startup", Contract.FRAMEWORK),
     INVALID_LEASE_TIME("A lease time that the store rejects fails startup", Contract.FRAMEWORK),
-    FENCING_REQUIRED("Required fencing rejects locked writes while the schema is missing", Contract.FRAMEWORK),
+    FENCING_REQUIRED("Locked writes fail while the schema is missing", Contract.FRAMEWORK),
     READINESS("An outage of the lock store shows in the health check", Contract.FRAMEWORK),
     JOB_OUTAGE("A job waits for the lock store and the database", Contract.FRAMEWORK),
     SCHEDULE_OFF("With the schedule off, each direct call of a job runs", Contract.FRAMEWORK);

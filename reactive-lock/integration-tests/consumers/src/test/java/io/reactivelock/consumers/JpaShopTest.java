@@ -102,8 +102,7 @@ class JpaShopTest {
         settings = Page.replace(settings, "jdbc:postgresql://localhost:5432/shop", database.url());
         settings = Page.replace(settings, "username: shop", "username: " + database.username());
         settings = Page.replace(settings, "password: secret", "password: '" + database.password() + "'");
-        // An enforced table would reject the control's writes.
-        settings = Page.replace(settings, "fencing.enforce.article:", "#");
+
         return Program.of(project.name())
                 .resource("application.yaml", settings)
                 .resource("application.properties", """

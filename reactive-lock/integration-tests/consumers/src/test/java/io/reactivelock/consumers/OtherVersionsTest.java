@@ -82,8 +82,7 @@ class OtherVersionsTest {
                                         + RedisServer.shared().uri(),
                                 "--spring.datasource.url=" + database.url(),
                                 "--spring.datasource.username=" + database.username(),
-                                "--spring.datasource.password=" + database.password(),
-                                "--reactive-lock.initialize-schema=always"))
+                                "--spring.datasource.password=" + database.password()))
                 .contains("class io.reactivelock.redis.RedisLockBackend");
     }
 

@@ -83,7 +83,6 @@ class ShedLockSwitchTest {
                 CREATE TABLE report (run text)""");
         String application = Files.readString(Path.of("src", "test", "pages", "shedlock.java"));
         return Program.of(after(boot))
-                .resource("application.properties", page.block("properties", "initialize-schema"))
                 .source(
                         "Shop.java",
                         Page.replace(application, "// the bean of the page", page.block("java", partOfTheBean)))

@@ -56,7 +56,6 @@ record SpringProject(String boot) {
         settings = Page.replace(settings, "password: secret", "password: '" + postgres.password() + "'");
         return Program.of(name())
                 .resource("application.yaml", settings)
-                // the table must exist before the application enforces it
                 .resource("application.properties", "spring.sql.init.mode=always")
                 .resource("schema.sql", "DROP TABLE IF EXISTS item CASCADE;\n" + page.block("sql", "CREATE TABLE item"))
                 .source("Shop.java", "package shop;\n" + page.block("java", "void main("))

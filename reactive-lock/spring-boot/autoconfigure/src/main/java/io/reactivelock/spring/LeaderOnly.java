@@ -44,4 +44,12 @@ public @interface LeaderOnly {
      * @return a lock name, which may contain <code>${...}</code> placeholders
      */
     String value();
+
+    /**
+     * Controls whether the method's writes are checked, like {@link Locked#fenced}. The methods of an election share
+     * one token, so a reactive method's writes are still checked if another method of its election is fenced.
+     *
+     * @return the fencing mode; by default, the method is fenced
+     */
+    Locked.Fencing fenced() default Locked.Fencing.AUTO;
 }

@@ -34,8 +34,6 @@ public abstract class FrameworkContract {
     /** Lets a call fail while the database is down, instead of waiting for its return. */
     private static final String SHORT_POOL_TIMEOUT = "shop.pool-timeout=5s";
 
-    private static final String REQUIRED = "reactive-lock.fencing.required=true";
-
     private final List<Application> applications = new ArrayList<>();
     private final Servers servers = new Servers();
 
@@ -84,21 +82,21 @@ public abstract class FrameworkContract {
     }
 
     @Scenario(Guarantee.MISSING_SCHEMA)
-    void reportsAMissingSchemaAtStartup(TestInfo test) {
+    void reportsAMissingSchemaAtStartup() {
         Application shop = start();
 
-        assertThat(shop.isRunning()).isEqualTo(differs(test, Difference.OPTIONAL_SCHEMA));
-        assertThat(shop.log()).contains("reactive-lock.initialize-schema=always");
+        assertThat(shop.isRunning()).isFalse();
+        assertThat(shop.log()).contains("reactive-lock.initialize-schema");
     }
 
     @Scenario(Guarantee.FENCING_REQUIRED)
-    void neverWritesUnfencedIfFencingIsRequired() throws SQLException {
-        Application early = start(REQUIRED, "shop.sell-at-startup=true");
+    void neverWritesUnfencedWhileTheSchemaIsMissing() throws SQLException {
+        Application early = start("shop.sell-at-startup=true");
         assertThat(early.isRunning()).isFalse();
         assertThat(early.log()).containsIgnoringCase("schema");
 
         disconnect(servers.database);
-        Application late = running(REQUIRED, SHORT_POOL_TIMEOUT);
+        Application late = running(SHORT_POOL_TIMEOUT);
         servers.database.heal();
         eventually(() -> assertThat(getStackTrace(fails(late.sell())) + late.log())
                 .containsAnyOf("createSchema()", "is not fenced"));

@@ -43,21 +43,17 @@ record LockHealth(
     }
 
     /**
-     * Lists the unfenced pools and methods. The status stays UP, because a restart would not help, and the application
-     * may be correct.
+     * Lists the pools that reject a lock holder's writes. The status stays UP, because a restart would not help, and
+     * the application may only read them.
      */
     private static void addUnfenced(PoolReport report, Map<String, Object> details) {
         Map<String, String> pools = new TreeMap<>();
         report.lines().stream()
                 .filter(line -> !line.state().isHarmless())
                 .forEach(line -> pools.put(line.name(), line.explanation()));
-        Map<String, String> methods = new TreeMap<>();
-        report.unfencedMethods().forEach(method -> methods.put(method.name(), method.explanation()));
+
         if (!pools.isEmpty()) {
             details.put("unfencedPools", pools);
-        }
-        if (!methods.isEmpty()) {
-            details.put("unfencedMethods", methods);
         }
     }
 }

@@ -6,9 +6,8 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import reactor.core.publisher.Mono;
 
 /**
- * Gives {@code LockOperations} access to the auto-configured guard without requesting its bean. That would mark the
- * guard as used, and locked methods would then fail in an application without the guard's schema. While the guard is
- * unused, no resource has a fence.
+ * Gives {@code LockOperations} access to the auto-configured guard without requesting its bean, which would create
+ * the schema in an application that uses no fencing. Without a guard, no resource has a fence.
  */
 record DeferredGuard(Mono<FencingGuard> ifUsed, FencingGuardOptions options) implements FencingGuard {
     @Override

@@ -3,14 +3,11 @@ package io.reactivelock.spring.client;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardObserver;
-import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.spring.internal.FencingPolicy;
-import io.reactivelock.spring.internal.databases.Guards;
+import io.reactivelock.spring.internal.databases.GuardSchema;
 import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
-import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
@@ -34,7 +31,6 @@ import reactor.core.publisher.Mono;
         })
 @ConditionalOnClass({R2dbcFencingGuard.class, ConnectionFactory.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
-@ConditionalOnBooleanProperty(name = "reactive-lock.fencing.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(ConnectionFactory.class)
 @EnableConfigurationProperties({FencingGuardProperties.class, ReactiveLockProperties.class})
 @Import(StartUp.DatabaseInitializationOrder.class)
@@ -42,45 +38,31 @@ import reactor.core.publisher.Mono;
 public final class FencingGuardAutoConfiguration {
     FencingGuardAutoConfiguration() {}
 
-    /** Backs off if the application defines a guard, because such a guard always counts as used. */
-    @Bean
-    @ConditionalOnMissingBean(FencingGuard.class)
-    GuardIfUsed guardIfUsed(
-            ConfigurableListableBeanFactory beans, ConnectionFactory pool, FencingGuardProperties properties) {
-        return new GuardIfUsed(beans, new Guards(pool, beans.getBeanClassLoader()), properties);
+    @Bean(GuardSchema.R2DBC)
+    PrimaryR2dbcGuard r2dbcGuardSchema(
+            ConfigurableListableBeanFactory beans,
+            ConnectionFactory pool,
+            FencingGuardProperties properties,
+            ReactiveLockProperties all) {
+        return new PrimaryR2dbcGuard(beans, pool, properties, all.initializeSchema());
     }
 
     /** Supplies the guard to {@code @Locked} methods, which look this bean up by name. */
-    @Bean(autowireCandidate = false)
-    @ConditionalOnBean(GuardIfUsed.class)
-    Mono<FencingGuard> fencingGuardIfUsed(GuardIfUsed used) {
-        return used.guard();
+    @Bean(name = GuardSchema.PRIMARY_GUARD, autowireCandidate = false)
+    @ConditionalOnMissingBean(FencingGuard.class)
+    Mono<FencingGuard> primaryR2dbcGuard(PrimaryR2dbcGuard primary) {
+        return primary.whenSetUp();
     }
 
     @Bean
     @Lazy
     @ConditionalOnMissingBean
     R2dbcFencingGuard fencingGuard(
-            ConfigurableListableBeanFactory beans,
-            ConnectionFactory pool,
+            PrimaryR2dbcGuard primary,
             FencingGuardProperties properties,
             ObjectProvider<FencingGuardObserver> observers) {
-        FencingGuardOptions options = properties
+        return primary.create(properties
                 .options()
-                .observer(FencingGuardObserver.all(observers.orderedStream().toArray(FencingGuardObserver[]::new)));
-        return new Guards(pool, beans.getBeanClassLoader()).create(options);
-    }
-
-    @Bean
-    FencingGuardSchemaInitializer fencingGuardSchemaInitializer(
-            ConfigurableListableBeanFactory beans,
-            ConnectionFactory pool,
-            FencingGuardProperties properties,
-            ReactiveLockProperties all) {
-        return new FencingGuardSchemaInitializer(
-                new Guards(pool, beans.getBeanClassLoader()),
-                properties,
-                all.initializeSchema(),
-                FencingPolicy.toleratesMissingGuard(beans));
+                .observer(FencingGuardObserver.all(observers.orderedStream().toArray(FencingGuardObserver[]::new))));
     }
 }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 enum InitializeSchema {
     /** A migration tool or the database owner creates the schema. */
     NEVER,
-    /** A missing schema is created, and an outdated one is updated, at each startup. */
+    /** The schema is verified at startup, and created or updated if it is missing or outdated. */
     ALWAYS;
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.spring.client;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.internal.databases.GuardSchema;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
@@ -13,7 +14,6 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Lazy;
-import reactor.core.publisher.Mono;
 
 /** Auto-configuration of {@link LockOperations} on the application's backend, with its only or primary guard. */
 @AutoConfiguration(after = {ReactiveLockAutoConfiguration.class, FencingGuardAutoConfiguration.class})
@@ -21,7 +21,6 @@ import reactor.core.publisher.Mono;
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ConditionalOnSingleCandidate(LockBackend.class)
 final class LockOperationsAutoConfiguration {
-    private static final String IF_USED = "fencingGuardIfUsed";
 
     /**
      * Returns null if the backend cannot list its locks, or the database does not support locks. A condition cannot
@@ -32,16 +31,18 @@ final class LockOperationsAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean
     @Nullable
-    @SuppressWarnings("unchecked") // the bean is a Mono<FencingGuard>
     LockOperations lockOperations(
             ObjectProvider<LockBackend> store, ObjectProvider<FencingGuard> own, BeanFactory beans) {
         LockBackend backend = store.getIfAvailable();
         if (backend == null || backend.directory().isEmpty()) {
             return null;
         }
-        FencingGuard guard = beans.containsBean(IF_USED)
+        FencingGuard guard = beans.containsBean(GuardSchema.PRIMARY_GUARD)
                 ? new DeferredGuard(
-                        beans.getBean(IF_USED, Mono.class),
+                        beans.getBean(
+                                        beans.containsBean(GuardSchema.R2DBC) ? GuardSchema.R2DBC : GuardSchema.JDBC,
+                                        PrimaryGuard.class)
+                                .ifUsed(),
                         beans.getBean(FencingGuardProperties.class).options())
                 : own.getIfUnique();
         LockOperations operations = LockOperations.create(backend);

@@ -5,9 +5,9 @@ import io.reactivelock.LockClient;
 import io.reactivelock.mysql.MySqlLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.databases.SqlDatabase;
-import io.reactivelock.spring.internal.databases.SqlSchema;
 import io.reactivelock.spring.internal.redis.LocksRedisUrl;
 import java.util.regex.Pattern;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionMessage;
 import org.springframework.boot.autoconfigure.condition.ConditionOutcome;
@@ -24,6 +24,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.context.annotation.Lazy;
 import org.springframework.core.type.AnnotatedTypeMetadata;
 import org.springframework.util.ClassUtils;
 
@@ -50,15 +51,22 @@ import org.springframework.util.ClassUtils;
 public final class MySqlLockAutoConfiguration {
     MySqlLockAutoConfiguration() {}
 
+    @Bean
+    @Lazy(false)
+    LockSchema reactiveLockSchema(ConfigurableListableBeanFactory beans) {
+        return new LockSchema(beans);
+    }
+
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
-    MySqlLockBackend lockBackend(ConnectionFactory pool, MySqlLockProperties properties, ReactiveLockProperties all) {
+    MySqlLockBackend lockBackend(
+            ConnectionFactory pool, MySqlLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
         MySqlLockBackend backend =
                 properties.configured(MySqlLockBackend.create(SqlDatabase.MYSQL.requireForLocks(pool)));
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
-            StartUp.await(SqlSchema.creatingForLocks(backend.createSchema()));
+            schema.manage(backend, backend.createSchema());
         }
         return backend;
     }

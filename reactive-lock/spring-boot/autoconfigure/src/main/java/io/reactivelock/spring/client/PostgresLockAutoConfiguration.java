@@ -5,8 +5,8 @@ import io.reactivelock.LockClient;
 import io.reactivelock.postgresql.PostgresLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.databases.SqlDatabase;
-import io.reactivelock.spring.internal.databases.SqlSchema;
 import io.reactivelock.spring.internal.redis.LocksRedisUrl;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
@@ -19,6 +19,7 @@ import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.Import;
 import org.springframework.context.annotation.ImportRuntimeHints;
+import org.springframework.context.annotation.Lazy;
 
 /**
  * Auto-configuration of locks in the application's PostgreSQL, if {@code reactive-lock-postgresql} is on the class
@@ -42,16 +43,22 @@ import org.springframework.context.annotation.ImportRuntimeHints;
 public final class PostgresLockAutoConfiguration {
     PostgresLockAutoConfiguration() {}
 
+    @Bean
+    @Lazy(false)
+    LockSchema reactiveLockSchema(ConfigurableListableBeanFactory beans) {
+        return new LockSchema(beans);
+    }
+
     /** Runs after all database initializers, so that migration tools see the database unchanged. */
     @Bean
     @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
     PostgresLockBackend lockBackend(
-            ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all) {
+            ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
         PostgresLockBackend backend =
                 properties.configured(PostgresLockBackend.create(SqlDatabase.POSTGRESQL.requireForLocks(pool)));
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
-            StartUp.await(SqlSchema.creatingForLocks(backend.createSchema()));
+            schema.manage(backend, backend.createSchema());
         }
         return backend;
     }

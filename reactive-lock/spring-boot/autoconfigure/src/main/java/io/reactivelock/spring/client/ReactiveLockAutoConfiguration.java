@@ -78,6 +78,7 @@ public final class ReactiveLockAutoConfiguration {
             ConfigurableListableBeanFactory beans,
             ObjectProvider<LockBackend> backend,
             ObjectProvider<MissingStore> missing,
+            ObjectProvider<LockSchema> schema,
             ReactiveLockProperties properties,
             ObjectProvider<LockObserver> observers,
             ObjectProvider<LockClientCustomizer> customizers) {
@@ -91,8 +92,10 @@ public final class ReactiveLockAutoConfiguration {
         }
         LockBackend store = backend.getIfAvailable(() -> missing.getObject().backend());
         reportStore(beans, store);
+        LockSchema managed = schema.getIfAvailable();
         return customized(
-                LockClient.create(store, options), customizers.orderedStream().toList());
+                LockClient.create(managed == null ? store : managed.decorate(store), options),
+                customizers.orderedStream().toList());
     }
 
     /**

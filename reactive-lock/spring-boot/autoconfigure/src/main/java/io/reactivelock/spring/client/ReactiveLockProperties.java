@@ -31,7 +31,7 @@ import org.springframework.boot.context.properties.bind.DefaultValue;
 record ReactiveLockProperties(
         @Nullable LockStore store,
         @DefaultValue(DEFAULT_KEY_PREFIX) String keyPrefix,
-        @DefaultValue("never") InitializeSchema initializeSchema,
+        @DefaultValue("always") InitializeSchema initializeSchema,
         @DefaultValue("on") WarmUp warmUp,
         @DefaultValue("10s") Duration warmUpTimeout,
         @DefaultValue Redis redis,

@@ -105,10 +105,21 @@ final class StartUp {
             this.check = check;
         }
 
-        /** Creates the check of the lock schema, which is skipped if the application takes no locks. */
+        /**
+         * Creates the check of the lock schema, which is skipped if the application takes no locks. It first repeats
+         * a setup that has failed.
+         */
         static <B extends LockBackend> SchemaCheck<B> ofLocks(ConfigurableListableBeanFactory beans, Class<B> type) {
             return new SchemaCheck<>(
-                    beans, type, backend -> LockUse.ofLocks(beans) ? SqlSchema.requireForLocks(backend) : Mono.empty());
+                    beans,
+                    type,
+                    backend -> LockUse.ofLocks(beans)
+                            ? beans.getBeanProvider(LockSchema.class).stream()
+                                    .map(LockSchema::prepare)
+                                    .findAny()
+                                    .orElse(Mono.empty())
+                                    .then(SqlSchema.requireForLocks(backend))
+                            : Mono.empty());
         }
 
         @EventListener(ApplicationReadyEvent.class)

@@ -10,6 +10,7 @@ import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Result;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.RestartableTransaction;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
@@ -64,7 +65,7 @@ final class RequestTransaction {
 
     private final ConnectionFactory pool;
     private final boolean isMySql;
-    private final @Nullable R2dbcFencingGuard guard;
+    private final R2dbcFencingGuard guard;
     private final ParticipatingTransactions participants;
     private final Map<ReactiveTransaction, Joined> joined = new ConcurrentHashMap<>();
     private final Connection connection;
@@ -91,7 +92,7 @@ final class RequestTransaction {
             Consumer<Problem> stop) {
         this.pool = setup.pool();
         this.isMySql = R2dbcPool.isMySql(pool);
-        this.guard = setup.transactionGuard();
+        this.guard = setup.guard();
         this.connection = connection;
         this.participants = new ParticipatingTransactions(
                 level -> restart(transaction, level), transaction.levelOfSession(), stop, transaction::kindOf);
@@ -150,15 +151,17 @@ final class RequestTransaction {
     }
 
     /**
-     * Checks the current lease's token if {@code reactive-lock.fencing.transactions} is on. On MySQL, it first sets the
+     * Checks the token if an earlier filter has taken a fenced lock, because no pool checks this connection.
+     * On MySQL, it first sets the
      * variable that the triggers of enforced tables read.
      */
     Mono<Void> checkLease() {
-        return Mono.deferContextual(
-                current -> guard == null || Lease.current(current).isEmpty()
-                        ? Mono.empty()
-                        : (isMySql ? run("SET @fencing_guard_check = UUID_SHORT()") : Mono.<Void>empty())
-                                .then(guard.check(connection)));
+        return Mono.deferContextual(current -> Lease.current(current)
+                        .map(lease -> AdvanceRegistry.optionsOf(lease.token()))
+                        .isEmpty()
+                ? Mono.empty()
+                : (isMySql ? run("SET @fencing_guard_check = UUID_SHORT()") : Mono.<Void>empty())
+                        .then(guard.check(connection)));
     }
 
     /** Makes each participating transaction behave as it would outside an idempotent request, where possible. */

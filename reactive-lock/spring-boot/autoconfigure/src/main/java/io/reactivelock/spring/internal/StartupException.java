@@ -10,8 +10,9 @@ public final class StartupException extends IllegalStateException {
     private static final String IN_A_TEST =
             " In a test, do not use @AutoConfigureTestDatabase or an embedded database; reactive-lock.store=memory"
                     + " needs no database for the locks.";
-    private static final String WITHOUT_GUARD = " To run without a guard, remove @Fenced, reactive-lock.fencing.enforce"
-            + " and reactive-lock.fencing.initialize-schema; reactive-lock.fencing.enabled=false disables it.";
+    private static final String WITHOUT_GUARD =
+            " To run without a guard, set fenced = FALSE on the locked methods, and remove"
+                    + " @Fenced and reactive-lock.fencing.enforce.";
 
     private final String description;
     private final String action;
@@ -72,7 +73,7 @@ public final class StartupException extends IllegalStateException {
     public static StartupException noMySqlGuard(String database) {
         String message = "the fencing guard for " + database + " is not on the class path";
         return new StartupException(
-                message,
+                message + "; add the dependency io.reactivelock:fencing-guard-mysql",
                 "The application uses a guard, but " + message + ".",
                 "Add the dependency io.reactivelock:fencing-guard-mysql." + WITHOUT_GUARD,
                 null);

@@ -70,7 +70,6 @@ class SecuredPageTest {
                         "spring.main.banner-mode=off",
                         "spring.lifecycle.timeout-per-shutdown-phase=10m",
                         "spring.r2dbc.url=" + PostgresServer.shared().r2dbcUrl(),
-                        "reactive-lock.initialize-schema=always",
                         "management.endpoints.web.exposure.include=locks",
                         "management.endpoints.web.base-path=/manage",
                         "management.endpoints.web.path-mapping.locks=held",

@@ -241,9 +241,6 @@ class LockPropertiesTest {
     @CsvSource({
         "enabled, ''",
         "enabled, on",
-        "fencing.enabled, ''",
-        "fencing.enabled, ture",
-        "fencing.transactions, yes",
         "mdc.enabled, 1",
         "web.problem-details, t",
     })
@@ -261,8 +258,7 @@ class LockPropertiesTest {
                 "reactive-lock.replicas.count=",
                 "reactive-lock.client.max-waiters=",
                 "reactive-lock.client.suspend-detection=",
-                "reactive-lock.defaults.lease-time=",
-                "reactive-lock.fencing.transactions=");
+                "reactive-lock.defaults.lease-time=");
         redis.run(context -> {
             assertThat(context.getBean(LockClient.class).options().maxWaiters())
                     .isEqualTo(LockClientOptions.defaults().maxWaiters());

@@ -65,10 +65,11 @@ class MySqlConditionsTest {
     void keepsLocksInRedisWithoutTheMySqlArtifacts() {
         runner.withClassLoader(new FilteredClassLoader(
                         MySqlLockBackend.class, MySqlFencingGuard.class, PostgresLockBackend.class))
-                .withPropertyValues("reactive-lock.initialize-schema=always")
                 .run(context -> {
                     assertThat(context).getBean(LockBackend.class).isInstanceOf(RedisLockBackend.class);
-                    assertThat(context.getBean(GuardIfUsed.class).guard().blockOptional(PATIENCE))
+                    assertThat(context.getBean(PrimaryR2dbcGuard.class)
+                                    .whenSetUp()
+                                    .blockOptional(PATIENCE))
                             .isEmpty();
                     assertThat(action(catchThrowable(() -> context.getBean(FencingGuard.class))))
                             .contains("Add the dependency io.reactivelock:fencing-guard-mysql.");

@@ -142,9 +142,7 @@ class ShedLockJobTest {
                 .block(PATIENCE));
         runsOnOneInstance(
                 database.withPropertyValues(
-                        "spring.r2dbc.properties.schema=" + id,
-                        "reactive-lock.postgresql.initialize-schema=always",
-                        "reactive-lock.postgresql.reply-timeout=2m"),
+                        "spring.r2dbc.properties.schema=" + id, "reactive-lock.postgresql.reply-timeout=2m"),
                 PostgresLockBackend.class);
     }
 }

@@ -1,13 +1,13 @@
 package io.reactivelock.spring.fenced;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.mockito.Mockito.mock;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Fenced;
 import io.reactivelock.spring.fenced.DatabaseClientPostProcessor.TranslatingClient;
+import io.reactivelock.spring.internal.pools.ConnectionFactoryPostProcessor;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.springframework.beans.factory.config.RuntimeBeanReference;
@@ -51,44 +51,17 @@ class FencedConditionsTest {
     }
 
     @Test
-    void fencesTransactionsIfThePropertyIsSet() {
-        guarded.withPropertyValues("reactive-lock.fencing.transactions=true")
-                .run(context -> assertThat(context.getBean(ReactiveTransactionManager.class))
-                        .isInstanceOf(FencedTransactionManager.class));
-    }
-
-    @Test
-    void keepsTheApplicationsTransactionManager() {
-        ReactiveTransactionManager own = mock(ReactiveTransactionManager.class);
-
-        guarded.withPropertyValues("reactive-lock.fencing.transactions=true")
-                .withBean(ReactiveTransactionManager.class, () -> own)
-                .run(context -> assertThat(context.getBean(ReactiveTransactionManager.class))
-                        .isSameAs(own));
-    }
-
-    @Test
-    void fencedTransactionsNeedAGuard() {
-        runner.withPropertyValues("reactive-lock.fencing.transactions=true")
-                .run(context -> assertThat(context).getFailure().hasMessageContaining("R2dbcFencingGuard"));
-    }
-
-    @Test
     void registersNothingWhenLocksAreDisabled() {
-        guarded.withPropertyValues("reactive-lock.enabled=false", "reactive-lock.fencing.transactions=true")
-                .run(context -> {
-                    assertThat(context)
-                            .doesNotHaveBean(FencedRepositoryPostProcessor.class)
-                            .doesNotHaveBean(DatabaseClientPostProcessor.class);
-                    assertThat(context.getBean(ReactiveTransactionManager.class))
-                            .isNotInstanceOf(FencedTransactionManager.class);
-                });
+        guarded.withPropertyValues("reactive-lock.enabled=false").run(context -> {
+            assertThat(context)
+                    .doesNotHaveBean(FencedRepositoryPostProcessor.class)
+                    .doesNotHaveBean(DatabaseClientPostProcessor.class);
+        });
     }
 
     @Test
     void backsOffWithoutTheGuardOnTheClassPath() {
         runner.withClassLoader(new FilteredClassLoader("io.reactivelock.fencing"))
-                .withPropertyValues("reactive-lock.fencing.transactions=true")
                 .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(FencedAutoConfiguration.class));
     }
 
@@ -101,13 +74,11 @@ class FencedConditionsTest {
     }
 
     @Test
-    void fencesTransactionsWithoutSpringData() {
+    void fencesPoolsWithoutSpringData() {
         guarded.withClassLoader(new FilteredClassLoader("org.springframework.data"))
-                .withPropertyValues("reactive-lock.fencing.transactions=true")
                 .run(context -> {
                     assertThat(context).hasNotFailed().doesNotHaveBean("fencedRepositories");
-                    assertThat(context.getBean(ReactiveTransactionManager.class))
-                            .isInstanceOf(FencedTransactionManager.class);
+                    assertThat(context).hasSingleBean(ConnectionFactoryPostProcessor.class);
                 });
     }
 

@@ -39,7 +39,6 @@ class PlainShop {
                         "spring.r2dbc.url=" + url,
                         "spring.r2dbc.pool.initial-size=1",
                         "spring.r2dbc.pool.max-acquire-time=2m",
-                        "reactive-lock.initialize-schema=always",
                         "reactive-lock.defaults.lease-time=10m",
                         "reactive-lock.defaults.wait-time=2m")
                 .properties(properties)

@@ -34,7 +34,7 @@ class IdempotencyOnMySqlTest implements TransactionContract, HandlerTable {
     @BeforeAll
     static void start() {
         database = MYSQL.server().newDatabase();
-        till = new RunningTill(Till.class, database.r2dbcMariadbUrl(), "reactive-lock.fencing.transactions=true");
+        till = new RunningTill(Till.class, database.r2dbcMariadbUrl());
     }
 
     @AfterAll

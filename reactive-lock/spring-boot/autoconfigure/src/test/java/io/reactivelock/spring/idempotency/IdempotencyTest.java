@@ -58,7 +58,6 @@ class IdempotencyTest implements TransactionContract {
         till = new RunningTill(
                 Till.class,
                 RunningTill.newSchema(),
-                "reactive-lock.fencing.transactions=true",
                 "reactive-lock.idempotency.required=true",
                 "reactive-lock.idempotency.max-request-body=1KB",
                 "reactive-lock.idempotency.max-response-body=1KB");

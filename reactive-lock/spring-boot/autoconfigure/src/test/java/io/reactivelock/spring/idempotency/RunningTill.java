@@ -51,7 +51,6 @@ final class RunningTill implements AutoCloseable {
                         "spring.r2dbc.url=" + url,
                         "spring.r2dbc.pool.initial-size=1",
                         "spring.r2dbc.pool.max-acquire-time=2m",
-                        "reactive-lock.initialize-schema=always",
                         "reactive-lock.defaults.lease-time=10m",
                         "reactive-lock.defaults.wait-time=2m",
                         "reactive-lock.idempotency.time-limit=5m",

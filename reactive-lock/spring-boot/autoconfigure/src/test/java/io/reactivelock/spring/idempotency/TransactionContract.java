@@ -244,8 +244,8 @@ interface TransactionContract {
     }
 
     @Test
-    @DisplayName("reactive-lock.fencing.transactions rejects the stale lease of an earlier filter")
-    default void checksEveryTransaction() {
+    @DisplayName("E1: the stale lease of an earlier filter is rejected")
+    default void rejectsTheStaleLeaseOfAnEarlierFilter() {
         Order order = till().order();
         Lease lease = till().context
                 .getBean(LockClient.class)

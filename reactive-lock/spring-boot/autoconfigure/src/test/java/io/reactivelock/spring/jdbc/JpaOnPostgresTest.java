@@ -145,19 +145,17 @@ class JpaOnPostgresTest extends JpaContract {
 
     @Test
     void explainsEachMissingSchema(CapturedOutput output) {
-        assertThatThrownBy(() -> application(newDatabase()).run("--reactive-lock.jdbc.initialize-schema=always"));
+        assertThatThrownBy(() -> application(newDatabase()).run("--reactive-lock.fencing.initialize-schema=never"));
         assertThat(output).contains("The schema of the fencing guard is missing");
 
-        assertThatThrownBy(() -> application(newDatabase()).run("--reactive-lock.fencing.initialize-schema=always"));
+        assertThatThrownBy(() -> application(newDatabase()).run("--reactive-lock.jdbc.initialize-schema=never"));
         assertThat(output).contains("The schema of the locks is missing");
     }
 
     @Test
     void enforcesATableThatJpaHasCreated() {
-        try (ConfigurableApplicationContext context = application(newDatabase())
-                .run(
-                        "--reactive-lock.initialize-schema=always",
-                        "--reactive-lock.fencing.enforce.stock='item:' || sku")) {
+        try (ConfigurableApplicationContext context =
+                application(newDatabase()).run("--reactive-lock.fencing.enforce.stock='item:' || sku")) {
             JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
             String insert = "INSERT INTO stock (sku, sold) VALUES ('a', 0)";
 
@@ -199,9 +197,7 @@ class JpaOnPostgresTest extends JpaContract {
         withoutJpa.run().close();
         assertThat(output).contains("Not fenced: [orders, reports], because its database lacks the guard's schema");
 
-        application(newDatabase(), TwoPools.class, PrimaryPool.class)
-                .run("--reactive-lock.initialize-schema=always")
-                .close();
+        application(newDatabase(), TwoPools.class, PrimaryPool.class).run().close();
         assertThat(output).containsPattern("Fenced pools: \\[(orders|dataSource|reports|, ){5}]");
     }
 
@@ -213,20 +209,16 @@ class JpaOnPostgresTest extends JpaContract {
     }
 
     @Test
-    void keepsNoLocksInAnotherDatabaseAndLeavesItUnfenced(CapturedOutput output) {
-        String h2 = "jdbc:h2:mem:" + UUID.randomUUID();
-        assertThatThrownBy(() -> application(h2).run());
-        assertThat(output).contains("Unsupported database for locks").contains("but is for H2");
-
+    void keepsItsLocksInMemoryOnAnInMemoryDatabase(CapturedOutput output) {
         try (ConfigurableApplicationContext context =
-                application(h2, InMemoryLocks.class).run("--reactive-lock.initialize-schema=always")) {
+                application("jdbc:h2:mem:" + UUID.randomUUID()).run()) {
             JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
             context.getBean(JpaShop.Sales.class)
                     .insert("a", () -> sql.update("INSERT INTO stock (sku, sold) VALUES ('a', 0)"));
 
             assertThat(sql.queryForObject("SELECT count(*) FROM stock", Integer.class))
                     .isOne();
-            assertThat(output).contains("Not fenced: [dataSource], because the guard needs PostgreSQL");
+            assertThat(output).contains("Not fenced: [dataSource], because its database is in the memory");
         }
     }
 
@@ -241,10 +233,7 @@ class JpaOnPostgresTest extends JpaContract {
     @ValueSource(booleans = {true, false})
     void onlyCodeUnderALockBypassesTheSecondLevelCache(boolean bypass, CapturedOutput output) {
         try (ConfigurableApplicationContext context = application(newDatabase(), EarlyFactory.class)
-                .run(
-                        "--reactive-lock.initialize-schema=always",
-                        "--cache=ALL",
-                        "--reactive-lock.hibernate.bypass-cache=" + bypass)) {
+                .run("--cache=ALL", "--reactive-lock.hibernate.bypass-cache=" + bypass)) {
             JpaShop.Sales shop = context.getBean(JpaShop.Sales.class);
             EntityManagerFactory factory = context.getBean(EntityManagerFactory.class);
             EntityManager entities = SharedEntityManagerCreator.createSharedEntityManager(factory);
@@ -296,8 +285,8 @@ class JpaOnPostgresTest extends JpaContract {
 
     @Test
     void warnsThatAReactiveMethodCannotBypassTheCache(CapturedOutput output) {
-        try (ConfigurableApplicationContext context = application(newDatabase(), ReactiveSales.class)
-                .run("--reactive-lock.initialize-schema=always", "--cache=ALL")) {
+        try (ConfigurableApplicationContext context =
+                application(newDatabase(), ReactiveSales.class).run("--cache=ALL")) {
             context.getBean(ReactiveSales.class).sell().block(PATIENCE);
             Waiting.waitUntil(() -> output.getAll().contains("ReactiveSales.sell can read an outdated copy"));
         }

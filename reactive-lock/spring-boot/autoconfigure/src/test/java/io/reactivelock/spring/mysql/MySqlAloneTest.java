@@ -15,9 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
@@ -29,10 +28,9 @@ class MySqlAloneTest {
     @RegisterExtension
     static final MySqlExtension MYSQL = new MySqlExtension();
 
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
+    @Test
     @DisplayName("starts, commits a fenced sale, and rolls back a failed one")
-    void commitsAFencedSaleAndRollsBackAFailedOne(boolean checksEveryTransaction) throws Exception {
+    void commitsAFencedSaleAndRollsBackAFailedOne() throws Exception {
         MySqlDatabase database = MYSQL.server().newDatabase();
         database.execute(
                 "CREATE TABLE item (sku varchar(40) PRIMARY KEY, units int NOT NULL)",
@@ -53,8 +51,8 @@ class MySqlAloneTest {
             Thread.currentThread().setContextClassLoader(loader);
 
             loader.loadClass(Sales.class.getName())
-                    .getMethod("run", String.class, boolean.class)
-                    .invoke(null, database.r2dbcMariadbUrl(), checksEveryTransaction);
+                    .getMethod("run", String.class)
+                    .invoke(null, database.r2dbcMariadbUrl());
         } finally {
             Thread.currentThread().setContextClassLoader(before);
         }
@@ -68,11 +66,9 @@ class MySqlAloneTest {
         private Sales() {}
 
         /** Starts the shop, sells one unit, and fails after a second sale. */
-        public static void run(String url, boolean checksEveryTransaction) {
+        public static void run(String url) {
             try (ConfigurableApplicationContext application = MySqlShop.start(
                     url,
-                    "reactive-lock.initialize-schema=always",
-                    "reactive-lock.fencing.transactions=" + checksEveryTransaction,
                     // a hook would run after the class loader has closed
                     "spring.main.register-shutdown-hook=false",
                     "logging.register-shutdown-hook=false")) {

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 
 @DisplayName("An application on the driver r2dbc-mysql")
 @Tag("nightly")
-class MySqlOtherDriverTest extends MySqlTransactionsTest {
+class MySqlOtherDriverTest extends MySqlShopTest {
     @Override
     String url(MySqlDatabase database) {
         return database.r2dbcMysqlUrl();

@@ -77,10 +77,6 @@ class MySqlShopTest {
         return database.r2dbcMariadbUrl();
     }
 
-    boolean checksEveryTransaction() {
-        return false;
-    }
-
     @BeforeAll
     void start() {
         database = MYSQL.server().newDatabase();
@@ -92,8 +88,6 @@ class MySqlShopTest {
         application = MySqlShop.start(
                 url(MYSQL.server().rootIn(database)), // with a binary log, only root may create triggers
                 "spring.r2dbc.pool.max-size=" + POOL,
-                "reactive-lock.initialize-schema=always",
-                "reactive-lock.fencing.transactions=" + checksEveryTransaction(),
                 "reactive-lock.fencing.enforce.item=CONCAT('item:', sku)");
         checkout = application.getBean(Checkout.class);
     }
@@ -336,5 +330,23 @@ class MySqlShopTest {
             done += Boolean.TRUE.equals(isDone.block(PATIENCE)) ? 1 : 0;
             allSessionsAreReset();
         }
+    }
+
+    @Test
+    @DisplayName("E17: writes to an enforced table without a repository")
+    void writesToAnEnforcedTableWithoutARepository() {
+        inTransaction(() -> bypass(3));
+
+        assertThat(stored()).isEqualTo("3 0");
+    }
+
+    @Test
+    @DisplayName("checks plain statements after a commit by the work")
+    void rollsBackStatementsAfterACommitByTheWork() {
+        assertThatThrownBy(
+                        () -> inTransaction(() -> run("COMMIT").then(overtake()).then(note())))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(stored()).isEqualTo("20 0");
     }
 }

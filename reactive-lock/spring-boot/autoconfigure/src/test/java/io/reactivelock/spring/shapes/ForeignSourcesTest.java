@@ -2,7 +2,6 @@ package io.reactivelock.spring.shapes;
 
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.alibaba.druid.pool.DruidDataSource;
@@ -19,11 +18,8 @@ import net.ttddyy.dsproxy.support.ProxyDataSourceBuilder;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 
@@ -73,9 +69,8 @@ class ForeignSourcesTest {
     @Test
     void theDependencyAloneSendsNoSql() {
         List<String> sent = new CopyOnWriteArrayList<>();
-        try (ConfigurableApplicationContext context = Applications.start(
-                beans -> JdbcShop.primary(beans, () -> before(main.driver(), sent::add)),
-                "reactive-lock.initialize-schema=never")) {
+        try (ConfigurableApplicationContext context =
+                Applications.start(beans -> JdbcShop.primary(beans, () -> before(main.driver(), sent::add)))) {
             new JdbcTemplate(context.getBean(DataSource.class)).execute("SELECT 1");
         }
 
@@ -118,8 +113,7 @@ class ForeignSourcesTest {
     }
 
     @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void handsOutDruidsOwnConnectionsOnlyOutsideALock(CapturedOutput output) throws SQLException {
+    void handsOutDruidsOwnConnectionsOnlyOutsideALock() throws SQLException {
         shop.start(druid(main), "reactive-lock.store=memory");
         DruidDataSource pool = (DruidDataSource) shop.context().getBean(DataSource.class);
 
@@ -128,11 +122,10 @@ class ForeignSourcesTest {
             assertThatThrownBy(pool::getConnection)
                     .isInstanceOf(SQLException.class)
                     .hasMessageContaining("a variable of type DataSource");
-            assertThatNoException()
-                    .isThrownBy(() -> pool.getConnection(PATIENCE.toMillis()).close());
+            assertThatThrownBy(() -> pool.getConnection(PATIENCE.toMillis()))
+                    .hasMessageContaining("borrows a DruidPooledConnection from the pool 'dataSource'");
         });
 
-        assertThat(output).containsOnlyOnce("borrows a DruidPooledConnection from the pool 'dataSource'");
         assertThat(pool.getActiveCount()).isZero();
         shop.sales().locked(sku, shop.sale("strict", sku));
         assertThatThrownBy(() -> shop.sales().locked(sku, shop.staleSale(main, sku)))

@@ -16,6 +16,7 @@ import io.reactivelock.testservers.PostgresServer;
 import java.util.List;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -35,7 +36,6 @@ import reactor.core.publisher.Mono;
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
 class ReadOnlyPoolsTest {
-    private static final String REQUIRED = "reactive-lock.fencing.required=true";
 
     @AutoClose
     private final TwoPools application = new TwoPools();
@@ -55,7 +55,7 @@ class ReadOnlyPoolsTest {
     })
     void fencesTheWritesThatTheServerAccepts(Api api, Access access, boolean isMySql, boolean inTransaction) {
         Site main = shared("main", isMySql);
-        application.start(api, main, main, access, REQUIRED);
+        application.start(api, main, main, access);
         String sale = main.ownSale("plain", sku);
 
         application.run(sku, inTransaction, null, sale);
@@ -91,13 +91,30 @@ class ReadOnlyPoolsTest {
     @ValueSource(booleans = {false, true})
     void advancesNoFenceForTheReadsOfAFlaggedPool(boolean isMySql) {
         Site other = shared("other", isMySql);
-        application.start(Api.JDBC, shared("main", isMySql), other, Access.FLAG);
+        application.start(
+                Api.JDBC, shared("main", isMySql), other, Access.FLAG, "reactive-lock.fencing.lock-timeout=1s");
 
-        application.run(sku, false, null, "SELECT round(1.5)");
-        application.run(sku, true, null, "SELECT round(1.5)");
+        assertThatThrownBy(() -> application.run(sku, false, null, READ)).hasStackTraceContaining("has not caught up");
 
         assertThat(other.number("SELECT count(*) FROM fencing_guard WHERE resource = 'item:" + sku + "'"))
                 .isZero();
+    }
+
+    /** Nothing replicates the token here, so the copy stays outdated until the test copies the fence. */
+    @ParameterizedTest
+    @CsvSource({"JDBC, SESSION", "R2DBC, SESSION", "JDBC, ROUTED", "R2DBC, ROUTED"})
+    @DisplayName("E24: a replica with the guard's schema must show the token, whatever its name and router")
+    void waitsForAReplicaOfAnotherName(Api api, Access access) {
+        Site copy = Site.create().withGuard();
+        copy.execute("ALTER DATABASE " + copy.name() + " SET default_transaction_read_only = on");
+        application.start(api, Site.shared("main"), copy, access, "reactive-lock.fencing.lock-timeout=1s");
+
+        assertThatThrownBy(() -> application.run(sku, false, null, READ)).hasStackTraceContaining("has not caught up");
+
+        copy.execute(
+                "BEGIN READ WRITE; INSERT INTO fencing_guard (resource, token, holder) VALUES ('item:%s', %d, md5('')); COMMIT"
+                        .formatted(sku, 1L << 60));
+        application.run(sku, false, null, READ);
     }
 
     @Test
@@ -116,21 +133,21 @@ class ReadOnlyPoolsTest {
     @CsvSource({"JDBC, false", "JDBC, true", "R2DBC, false", "R2DBC, true"})
     void rejectsOnlyTheWritesToAnUnfencedTargetOfACustomRouter(Api api, boolean isMySql) {
         Site bare = isMySql ? Site.create(MySqlServer.shared()) : Site.create();
-        application.start(api, shared("main", isMySql), bare, Access.ROUTED, REQUIRED);
+        application.start(api, shared("main", isMySql), bare, Access.ROUTED);
 
         application.run(sku, true, null, READ);
         assertThatThrownBy(() -> application.run(sku, false, null, "TRUNCATE TABLE plain"))
-                .hasStackTraceContaining("the pool 'second' is not fenced");
+                .hasStackTraceContaining("cannot protect a write to the pool 'second'");
     }
 
     @Test
     void beginsAHandWrittenTransactionReadOnlyOnAnUnfencedTarget() {
-        application.start(Api.R2DBC, Site.shared("main"), Site.create(), Access.ROUTED, REQUIRED);
+        application.start(Api.R2DBC, Site.shared("main"), Site.create(), Access.ROUTED);
         DatabaseClient sql =
                 DatabaseClient.create(application.r2dbc.context().getBean("second", ConnectionFactory.class));
         Mono<Void> work = sql.inConnection(connection -> Mono.from(connection.beginTransaction())
                 .thenMany(connection
-                        .createStatement("SELECT * INTO other FROM plain")
+                        .createStatement("SELECT * FROM plain FOR UPDATE")
                         .execute())
                 .flatMap(Result::getRowsUpdated)
                 .then());
@@ -148,7 +165,7 @@ class ReadOnlyPoolsTest {
                         + " GRANT ALL ON plain TO %1$s")
                 .formatted(main.name()));
         Site reader = new Site(main.host(), main.port(), main.name(), main.name(), "secret", false);
-        application.start(api, main, reader, access, REQUIRED);
+        application.start(api, main, reader, access);
         assertThat(output).contains("Not fenced: [second], because it is " + reason);
         application.setUp = "SET default_transaction_read_only = off";
         application.run(sku, false, null, application.setUp);
@@ -157,9 +174,9 @@ class ReadOnlyPoolsTest {
         application.run(sku, false, null, "CALL report()");
         application.run(sku, false, null, "EXPLAIN ANALYZE " + READ);
         application.run(sku, false, null, "WITH one AS (SELECT 1 AS merge) SELECT * FROM one");
-        for (String prefix : api == Api.JDBC ? List.of("EXPLAIN ANALYZE ", "WITH one AS (SELECT 1) ") : List.of("")) {
+        for (String prefix : List.of("", "EXPLAIN ANALYZE ", "WITH one AS (SELECT 1) ", "SELECT 1; ")) {
             assertThatThrownBy(() -> application.run(sku, false, null, prefix + Site.sale("plain", sku)))
-                    .hasStackTraceContaining("the pool 'second' is not fenced");
+                    .hasStackTraceContaining("cannot protect a write to the pool 'second'");
         }
 
         assertThat(main.sold("plain", sku)).isZero();
@@ -169,7 +186,7 @@ class ReadOnlyPoolsTest {
     @CsvSource({"JDBC, false", "JDBC, true", "R2DBC, false", "R2DBC, true"})
     void acceptsAReadOnlySessionWithoutTheSchema(Api api, boolean isMySql) {
         Site bare = isMySql ? Site.create(MySqlServer.shared()) : Site.create();
-        application.start(api, shared("main", isMySql), bare, Access.SESSION, REQUIRED);
+        application.start(api, shared("main", isMySql), bare, Access.SESSION);
 
         application.run(sku, true, null, READ);
         assertThatThrownBy(() -> application.run(sku, true, null, bare.ownSale("plain", sku)))
@@ -201,13 +218,13 @@ class ReadOnlyPoolsTest {
     }
 
     private void assertFencedAfter(Runnable promotion, Api api, Site replica) {
-        application.start(api, shared("main", replica.isMySql()), replica, Access.DEFAULT, REQUIRED);
+        application.start(api, shared("main", replica.isMySql()), replica, Access.DEFAULT);
         String sale = replica.ownSale("plain", sku);
         application.run(sku, false, null, READ);
 
         promotion.run();
         assertThatThrownBy(() -> application.run(sku, false, null, sale))
-                .hasStackTraceContaining("the pool 'second' is not fenced");
+                .hasStackTraceContaining("cannot protect a write to the pool 'second'");
         JdbcFencingGuard.create(replica.driver()).createSchema();
         application.run(sku, false, null, sale);
         assertThatThrownBy(() -> application.run(sku, false, replica, sale)).hasStackTraceContaining("is stale");

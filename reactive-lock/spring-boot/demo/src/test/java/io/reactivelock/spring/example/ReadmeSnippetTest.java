@@ -89,9 +89,7 @@ class ReadmeSnippetTest {
     void sellExactlyTheStockAndRunTheJob(@TempDir Path classes) throws Exception {
         String methods = snippet("java", "@Transactional") + snippet("java", "@Scheduled");
         compile(AROUND.replace("// the methods of the page", methods), classes);
-        Path settings = Files.writeString(
-                classes.resolve("readme.yaml"),
-                snippet("yaml", "reactive-lock:").replace("enforce.item", "enforce.readme_item"));
+        Path settings = Files.writeString(classes.resolve("readme.yaml"), snippet("yaml", "spring.r2dbc.url"));
         DatabaseClient database = DatabaseClient.create(
                 ConnectionFactories.get(PostgresServer.shared().r2dbcUrl()));
         database.sql("DROP TABLE IF EXISTS readme_item CASCADE")

@@ -54,10 +54,8 @@ class ShopHttpTest {
         registry.add("spring.r2dbc.password", postgres::password);
     }
 
-    /** Inserts a product with the triggers off, because an enforced table refuses unfenced writes. */
     private void product(String sku, int units) {
-        database.sql("ALTER TABLE product DISABLE TRIGGER USER; INSERT INTO product VALUES ('" + sku + "', " + units
-                        + "); ALTER TABLE product ENABLE TRIGGER USER")
+        database.sql("INSERT INTO product VALUES ('" + sku + "', " + units + ")")
                 .then()
                 .block(PATIENCE);
     }

@@ -21,7 +21,7 @@ import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.test.context.DynamicPropertyRegistry;
 import org.springframework.test.context.DynamicPropertySource;
 
-@DataR2dbcTest(properties = "reactive-lock.fencing.initialize-schema=always")
+@DataR2dbcTest
 @AutoConfigureReactiveLock
 @DisplayName("A test of the repositories")
 @Tag("full")

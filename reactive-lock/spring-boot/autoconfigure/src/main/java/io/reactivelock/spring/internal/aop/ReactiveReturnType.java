@@ -75,18 +75,18 @@ public record ReactiveReturnType(
     }
 
     /** Invokes a single-value method, and turns an exception that it throws into an error signal. */
-    Mono<Object> proceed(ProxyMethodInvocation call, FenceUsageTracker tracker) {
+    Mono<Object> proceed(ProxyMethodInvocation call) {
         try {
-            return tracker.track(Mono.from(toPublisher(LockedMethod.proceed(call))));
+            return Mono.from(toPublisher(LockedMethod.proceed(call)));
         } catch (Throwable e) {
             return Mono.error(e);
         }
     }
 
     /** Like {@link #proceed}, for any number of values. */
-    public Flux<Object> proceedMany(ProxyMethodInvocation call, FenceUsageTracker tracker) {
+    public Flux<Object> proceedMany(ProxyMethodInvocation call) {
         try {
-            return tracker.track(Flux.from(toPublisher(LockedMethod.proceed(call))));
+            return Flux.from(toPublisher(LockedMethod.proceed(call)));
         } catch (Throwable e) {
             return Flux.error(e);
         }

@@ -2,7 +2,6 @@ package io.reactivelock.spring.internal.databases;
 
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.LockBackendException;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.StartupChecks;
 import io.reactivelock.spi.LockBackend;
@@ -11,7 +10,6 @@ import io.reactivelock.sql.internal.pools.SqlFirewall;
 import java.sql.SQLException;
 import java.util.Objects;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 import org.springframework.util.ClassUtils;
@@ -24,16 +22,8 @@ import reactor.util.Loggers;
  * backend or only the guard, so no method uses both.
  */
 public enum SqlSchema {
-    LOCKS(
-            "the locks",
-            "reactive-lock.%s.initialize-schema",
-            "io/reactivelock/%s/reactive_lock.sql",
-            "reactive-lock-%s"),
-    GUARD(
-            "the fencing guard",
-            "reactive-lock.fencing.initialize-schema",
-            "io/reactivelock/fencing/%s/fencing_guard.sql",
-            "fencing-guard-%s");
+    LOCKS("the locks", "io/reactivelock/%s/reactive_lock.sql", "reactive-lock-%s"),
+    GUARD("the fencing guard", "io/reactivelock/fencing/%s/fencing_guard.sql", "fencing-guard-%s");
 
     /** The logger name must not change, because applications may configure it. */
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.SqlSchema");
@@ -54,21 +44,21 @@ public enum SqlSchema {
             ClassUtils.isPresent("io.r2dbc.spi.R2dbcException", SqlSchema.class.getClassLoader());
 
     private final String owner;
-    private final String property;
+
     private final String script;
     private final String artifact;
 
     /**
-     * In the last three parameters, {@code %s} stands for {@link SqlDatabase#id()}.
+     * In the last two parameters, {@code %s} stands for {@link SqlDatabase#id()}.
      *
      * @param owner the part of the library that needs the schema
-     * @param property the property that creates the schema
+     *
      * @param script the resource that creates the schema, which Flyway and Liquibase can also run
      * @param artifact the artifact that contains the script
      */
-    SqlSchema(String owner, String property, String script, String artifact) {
+    SqlSchema(String owner, String script, String artifact) {
         this.owner = owner;
-        this.property = property;
+
         this.script = script;
         this.artifact = artifact;
     }
@@ -100,18 +90,19 @@ public enum SqlSchema {
                                 WITHOUT_FIREWALL));
     }
 
-    /** Fails if the guard's schema is absent or outdated, so that a rolling deployment keeps its working instances. */
+    /**
+     * Fails if the guard's schema or the triggers of an enforced table are absent or outdated, so that a rolling
+     * deployment keeps its working instances.
+     */
     public static Mono<Void> requireForGuard(Mono<Void> verifySchema) {
-        return verifySchema.onErrorResume(failure -> !GUARD.isMissing(failure), GUARD::warn);
+        return verifySchema.onErrorResume(failure -> !failsEveryWrite(failure), GUARD::warn);
     }
 
-    /** Emits whether the guard's schema exists, in any version. Fails if the database does not reply. */
-    public static Mono<Boolean> existsForGuard(R2dbcFencingGuard guard) {
-        return guard.verifySchema()
-                .thenReturn(true)
-                .onErrorReturn(FailureReason.SCHEMA_ABSENT::isOf, false)
-                .onErrorReturn(GUARD::isMissing, true)
-                .onErrorReturn(FailureReason.ENFORCED_TRIGGERS_BROKEN::isOf, true); // only a guard can repair them
+    /** Returns whether a check of the guard's schema has found a fault that does not pass by itself. */
+    public static boolean failsEveryWrite(Throwable failure) {
+        return GUARD.isMissing(failure)
+                || FailureReason.ENFORCED_TRIGGERS_BROKEN.isOf(failure)
+                || (FailureReason.SCHEMA_NOT_CREATED.isOf(failure) && FORBIDDEN.contains(code(failure)));
     }
 
     /** Logs a failed check instead of failing startup, because the database may recover a moment later. */
@@ -132,23 +123,31 @@ public enum SqlSchema {
     /** Explains a schema that is missing or could not be created. Returns null for any other error. */
     public @Nullable FailureAnalysis analyze(Throwable failure) {
         SqlDatabase database = isFromMySql(failure) ? SqlDatabase.MYSQL : SqlDatabase.POSTGRESQL;
-        boolean isFromJdbc =
-                Stream.iterate(failure, Objects::nonNull, Throwable::getCause).anyMatch(SQLException.class::isInstance);
-        String runAsOwner = "let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
+
+        String runAsOwner = "Let Flyway, Liquibase or an SQL client run the resource " + script(database) + " of "
                 + artifact(database) + " as the owner of the schema";
         if (isMissing(failure)) {
             return new FailureAnalysis(
                     "The schema of " + owner + " is missing or outdated: " + failure.getMessage() + ".",
-                    "Set reactive-lock.initialize-schema=always, or " + runAsOwner + ". In tests and development,"
-                            + " reactive-lock.store=memory needs no schema.",
+                    runAsOwner + ". With reactive-lock.initialize-schema at its default, the starter does that"
+                            + " for the primary database, except for a lock backend that you define.",
                     failure);
         }
-        if (FORBIDDEN.contains(code(failure))) {
+        if (FailureReason.ENFORCED_TRIGGERS_BROKEN.isOf(failure)) {
             return new FailureAnalysis(
-                    "The application's database user lacks a permission for the schema of " + owner + ": "
-                            + failure.getMessage() + ".",
-                    "Set " + property.formatted(isFromJdbc ? "jdbc" : database.id()) + "=never, and " + runAsOwner
-                            + ".",
+                    "An enforced table rejects every write: " + failure.getMessage() + ".",
+                    "List the table in reactive-lock.fencing.enforce, which replaces its triggers, or call enforce as its"
+                            + " owner.",
+                    failure);
+        }
+        if (FailureReason.SCHEMA_NOT_CREATED.isOf(failure) && FORBIDDEN.contains(code(failure))) {
+            return new FailureAnalysis(
+                    "The schema of " + owner + " is missing or outdated, and the application's database user may not"
+                            + " create it: " + failure.getMessage() + ".",
+                    runAsOwner
+                            + (this == GUARD
+                                    ? ". A method that protects no SQL data can have fenced = FALSE instead."
+                                    : "."),
                     failure);
         }
         return FailureReason.SCHEMA_NOT_CREATED.isOf(failure)

@@ -1,7 +1,10 @@
 package io.reactivelock.spring.internal.leader;
 
+import io.reactivelock.spring.LeaderOnly;
+import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.internal.scheduling.Triggers;
 import java.lang.reflect.Method;
+import java.util.Objects;
 import java.util.Set;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.context.event.EventListener;
@@ -15,12 +18,26 @@ final class ElectionMethods {
     private volatile boolean areOnlyScheduled = true;
     private volatile boolean hasEnabledJob;
     private volatile boolean hasDisabledJob;
+    private volatile boolean hasFenced;
 
     ElectionMethods(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
     }
 
+    static boolean isFenced(Method method) {
+        LeaderOnly annotation = AnnotatedElementUtils.findMergedAnnotation(method, LeaderOnly.class);
+        return Objects.requireNonNull(annotation).fenced() != Locked.Fencing.FALSE;
+    }
+
+    /** Returns whether any method is fenced, so that each term must advance the fences. */
+    boolean hasFenced() {
+        return hasFenced;
+    }
+
     void add(Method method) {
+        if (isFenced(method)) {
+            hasFenced = true;
+        }
         Set<Scheduled> schedules = Triggers.of(method);
         if (schedules.isEmpty() || AnnotatedElementUtils.hasAnnotation(method, EventListener.class)) {
             areOnlyScheduled = false;

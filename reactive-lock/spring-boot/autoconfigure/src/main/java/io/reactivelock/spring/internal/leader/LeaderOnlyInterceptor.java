@@ -8,7 +8,6 @@ import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.internal.aop.BlockingReturnType;
-import io.reactivelock.spring.internal.aop.FenceUsageTracker;
 import io.reactivelock.spring.internal.aop.LockedMethodInterceptor;
 import io.reactivelock.spring.internal.aop.ReactiveReturnType;
 import java.lang.reflect.Method;
@@ -32,20 +31,20 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
         ProxyMethodInvocation call = (ProxyMethodInvocation) invocation;
         Object target = call.getThis();
         Method method = AopUtils.getMostSpecificMethod(call.getMethod(), target == null ? null : target.getClass());
-        FenceUsageTracker tracker = registry.tracker(method);
+
         String election = registry.electionName(method);
         if (BlockingReturnType.isBlocking(method)) {
             BlockingReturnType blocking = new BlockingReturnType(method.getReturnType());
-            return blocking.orEmpty(invokeBlocking(election, tracker, blocking, call));
+            return blocking.orEmpty(invokeBlocking(election, ElectionMethods.isFenced(method), blocking, call));
         }
         ReactiveReturnType returnType = ReactiveReturnType.of(method);
         Flux<Object> values = Mono.defer(() -> registry.join(election))
-                .thenMany(invokeReactive(election, () -> returnType.proceedMany(call, tracker)));
+                .thenMany(invokeReactive(election, () -> returnType.proceedMany(call)));
         return returnType.fromPublisher(returnType.isMultiValue() ? values : values.singleOrEmpty());
     }
 
     private Optional<Object> invokeBlocking(
-            String election, FenceUsageTracker tracker, BlockingReturnType returnType, ProxyMethodInvocation call)
+            String election, boolean isFenced, BlockingReturnType returnType, ProxyMethodInvocation call)
             throws Throwable {
         boolean isNested = HeldLock.current(election).isPresent();
         BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
@@ -56,9 +55,10 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
         }
         try {
             BlockingCalls.awaitUninterruptibly(entered.fencesAdvanced());
+            BlockingLockClient locks = beans.getBean(LockedMethodInterceptor.BLOCKING_CLIENT, BlockingLockClient.class);
             return entered.lease().isValid()
-                    ? beans.getBean(LockedMethodInterceptor.BLOCKING_CLIENT, BlockingLockClient.class)
-                            .withLease(entered.lease(), lease -> tracker.track(() -> returnType.proceed(call)))
+                    ? (isFenced ? locks : locks.unfenced())
+                            .withLease(entered.lease(), lease -> returnType.proceed(call))
                     : Optional.empty();
         } catch (Throwable e) {
             entered.onError(e);

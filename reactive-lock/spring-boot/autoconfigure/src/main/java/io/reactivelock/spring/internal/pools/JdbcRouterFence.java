@@ -120,12 +120,10 @@ final class JdbcRouterFence extends JdbcPoolFence {
             result = runProbe(connection, holdsLock, isShared);
             results.put(key, result);
         }
-        if (isShared && result.state() == PoolState.FENCED) {
+        if (isShared && (result.state() == PoolState.FENCED || result.state().isReplica())) {
             throw rejectCheckout(PoolState.SHARED, null);
         }
-        if (isShared && result.state() == PoolState.FLAGGED) {
-            result = result.with(PoolState.FLAGGED_UNFENCED); // the wrapper's commit would bypass the guard
-        }
+
         if (state() != PoolState.SHARED) {
             setProbeResult(result);
         }

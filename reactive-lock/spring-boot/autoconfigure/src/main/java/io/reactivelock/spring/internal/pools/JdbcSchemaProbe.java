@@ -29,7 +29,7 @@ record JdbcSchemaProbe(Duration limit) {
     ProbeResult run(Connection connection, boolean isShared) throws SQLException {
         String sql = ProbeResult.query(connection.getMetaData().getDatabaseProductName());
         if (sql == null) {
-            return ProbeResult.of(PoolState.OTHER_PRODUCT);
+            return ProbeResult.ofOtherProduct(InMemoryDatabases.isBehind(connection));
         }
         return ProbeResult.parse(
                 isShared ? queryWithoutRollback(connection, sql) : queryForString(connection, sql),

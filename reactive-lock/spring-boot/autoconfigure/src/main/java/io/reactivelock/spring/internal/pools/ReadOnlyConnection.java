@@ -20,12 +20,13 @@ import org.reactivestreams.Publisher;
  * Declares each transaction of an unfenced R2DBC connection READ ONLY, so that the server rejects a lock holder's
  * writes. Spring's default is READ WRITE, which would even override a read-only session.
  *
- * @param rejection the reason with which an obvious write fails, or null if the session is read-only. Such a write could
+ * @param rejection the reason with which a recognised write fails, or null if the session is read-only. Such a write could
  *     otherwise run in auto-commit mode
  */
 record ReadOnlyConnection(Connection delegate, @Nullable String rejection) implements Connection, Wrapped<Connection> {
+
     private String requireNoWrite(String sql) {
-        if (rejection != null && StatementText.startsWithWrite(sql)) {
+        if (rejection != null && StatementText.hasWrite(sql)) {
             throw new FencingGuardException(FencingGuardException.Kind.PERMANENT, rejection, null);
         }
         return sql;

@@ -1,7 +1,6 @@
 package io.reactivelock.spring.internal.pools;
 
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.shared.internal.Warnings;
 import java.lang.reflect.Method;
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -17,7 +16,7 @@ import org.springframework.util.ClassUtils;
 
 /**
  * Intercepts methods that return a pool's own connection class, as Druid's do. A fenced connection is never an instance
- * of that class, so under a lock such a call fails or logs a warning.
+ * of that class, so under a lock such a call fails.
  */
 record VendorConnectionInterceptor(JdbcPoolFence fence) implements MethodInterceptor {
 
@@ -49,18 +48,20 @@ record VendorConnectionInterceptor(JdbcPoolFence fence) implements MethodInterce
         }
         String problem = "Code under a lock borrows a " + method.getReturnType().getSimpleName() + " from the pool '"
                 + fence.name() + "', which cannot be fenced; call getConnection() on a variable of type DataSource";
+        if (!ClassUtils.hasMethod(DataSource.class, method.getName(), method.getParameterTypes()) && needsFence()) {
+            throw new SQLException(problem); // the call would bypass the fence
+        }
         Object connection = call.proceed();
         if (connection instanceof Connection fenced && !method.getReturnType().isInstance(fenced)) {
-            if (fence.state().isFlagged()) { // the caller probably only reads
-                Warnings.logOnce(problem);
-                return fenced.unwrap(method.getReturnType());
-            }
             fenced.close();
             throw new SQLException(problem);
         }
-        if (fence.state() == PoolState.FENCED) { // a method that DataSource lacks
-            Warnings.logOnce(problem);
-        }
         return connection;
+    }
+
+    private boolean needsFence() {
+        PoolState state = fence.state();
+        return state.checksWrites()
+                || (state != PoolState.EXCLUDED && state != PoolState.EMBEDDED && !fence.pools.toleratesMissingGuard());
     }
 }

@@ -47,7 +47,7 @@
  * <p>The steps above describe the primary pool, which is known to be fenced. Any other pool may lack the guard's schema
  * or lead to a replica, so its connections are first <em>probed</em> with one query. The table in {@code PoolFence}
  * maps the {@code ProbeResult} to a fenced or plain connection, and {@code PoolState} explains it to the user.
- * {@code PoolRequirement} denies a lock holder an unfenced connection if fencing is required.
+ * A connection that cannot be fenced rejects a lock holder's writes.
  *
  * <p>A fence must see every commit, so the post-processors also proxy the pools inside known wrappers and routers. On
  * JDBC, {@code JdbcRouterFence} handles the connections of pools that they cannot reach.

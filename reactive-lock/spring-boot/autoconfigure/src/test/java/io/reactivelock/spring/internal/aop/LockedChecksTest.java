@@ -14,7 +14,6 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
-import io.reactivelock.spring.Locked.Fencing;
 import io.reactivelock.spring.Locked.OnBusy;
 import io.reactivelock.spring.locked.AdvanceLog;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -265,13 +264,6 @@ class LockedChecksTest {
         }
     }
 
-    public static class NeedsGuard {
-        @Locked(name = "a", fenced = Fencing.TRUE)
-        public Mono<String> buy() {
-            return leaseName();
-        }
-    }
-
     @Locked("a")
     static class StreamingType {
         public Mono<String> reactive() {
@@ -336,8 +328,8 @@ class LockedChecksTest {
                 Arguments.of(new BadDuration(), "leaseTime 'ten seconds' is not a duration"),
                 Arguments.of(
                         new HoldsTooLong(), "the minimum hold time must be at most the lease time (10s), but was 11s"),
-                Arguments.of(new NoProfile(), "unknown profile 'shipments'; reactive-lock.profiles defines [payments]"),
-                Arguments.of(new NeedsGuard(), "fenced = TRUE needs a FencingGuard bean"));
+                Arguments.of(
+                        new NoProfile(), "unknown profile 'shipments'; reactive-lock.profiles defines [payments]"));
     }
 
     @ParameterizedTest
@@ -464,8 +456,5 @@ class LockedChecksTest {
                 .withClassLoader(new FilteredClassLoader(FencingGuard.class));
 
         runner.withBean(Fine.class).run(context -> assertThat(context).hasNotFailed());
-        runner.withBean(NeedsGuard.class)
-                .run(context -> assertThat(analysis(context.getStartupFailure()).getDescription())
-                        .contains("fenced = TRUE needs a FencingGuard bean"));
     }
 }

@@ -36,7 +36,6 @@ class JdbcStarterTest {
         try (ConfigurableApplicationContext shop = SpringApplication.run(
                 Shop.class,
                 "--spring.datasource.url=" + url,
-                "--reactive-lock.initialize-schema=always",
                 "--reactive-lock.jdbc.reply-timeout=2m",
                 "--reactive-lock.defaults.wait-time=2m")) {
             Checkout checkout = shop.getBean(Checkout.class);

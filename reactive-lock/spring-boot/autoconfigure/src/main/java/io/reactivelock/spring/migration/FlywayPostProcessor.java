@@ -1,0 +1,51 @@
+package io.reactivelock.spring.migration;
+
+import io.reactivelock.spring.internal.pools.InMemoryDatabases;
+import java.sql.SQLException;
+import javax.sql.DataSource;
+import org.flywaydb.core.Flyway;
+import org.flywaydb.core.api.FlywayException;
+import org.flywaydb.core.api.callback.BaseCallback;
+import org.flywaydb.core.api.callback.Context;
+import org.flywaydb.core.api.callback.Event;
+import org.flywaydb.core.api.configuration.Configuration;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.util.ObjectUtils;
+
+/** Replaces each {@link Flyway} bean, whose configuration is fixed, with a copy on a {@link MigrationDataSource}. */
+record FlywayPostProcessor(ConfigurableListableBeanFactory beans) implements BeanPostProcessor {
+    @Override
+    public Object postProcessBeforeInitialization(Object bean, String name) {
+        if (bean.getClass() != Flyway.class) {
+            return bean;
+        }
+        Configuration configuration = ((Flyway) bean).getConfiguration();
+        DataSource source = configuration.getDataSource();
+        // Boot lets Hibernate recreate an in-memory database, unless it finds that same DataSource in a Flyway bean.
+        return source == null || InMemoryDatabases.isBehind(source)
+                ? bean
+                : Flyway.configure(configuration.getClassLoader())
+                        .configuration(configuration)
+                        .dataSource(new MigrationDataSource(source, beans))
+                        .callbacks(ObjectUtils.addObjectToArray(configuration.getCallbacks(), new MarkRestorer()))
+                        .load();
+    }
+
+    /** On MySQL, Flyway clears all user variables before each migration. */
+    private static final class MarkRestorer extends BaseCallback {
+        @Override
+        public boolean supports(Event event, Context context) {
+            return event == Event.BEFORE_EACH_MIGRATE;
+        }
+
+        @Override
+        public void handle(Event event, Context context) {
+            try {
+                MigrationDataSource.restoreMark(context.getConnection());
+            } catch (SQLException e) {
+                throw new FlywayException("Could not mark the session as a migration for enforced tables", e);
+            }
+        }
+    }
+}

@@ -1,0 +1,207 @@
+package io.reactivelock.spring.shapes;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.r2dbc.spi.ConnectionFactories;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.shapes.TwoPools.Access;
+import io.reactivelock.spring.shapes.TwoPools.Api;
+import io.reactivelock.spring.shapes.UnfencedMethodsTest.Reactive;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import javax.sql.DataSource;
+import org.assertj.core.api.AbstractThrowableAssert;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.beans.factory.InitializingBean;
+import org.springframework.boot.ApplicationRunner;
+import org.springframework.context.support.GenericApplicationContext;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+
+/** A pool that cannot be fenced serves a lock holder's reads, and rejects its writes. (E23) */
+@Tag("full")
+class UnfencedPoolsTest {
+
+    private static final String NO_SCHEMA = "reactive-lock.fencing.initialize-schema=never";
+
+    @AutoClose
+    private final JdbcShop shop = new JdbcShop();
+
+    @AutoClose
+    private final TwoPools twoPools = new TwoPools();
+
+    private final Site main = Site.shared("main");
+    private final String sku = Site.newSku();
+
+    @Test
+    void rejectsAMissingSchemaOnR2dbcWithLazyInitialization() {
+        assertFails(onR2dbc(Site.create(), Reactive.class), NO_SCHEMA, "spring.main.lazy-initialization=true")
+                .hasMessageContaining("run createSchema()");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rejectsOnlyTheWritesToAnUnsupportedDatabase(boolean inTransaction, @TempDir Path folder) {
+        try (HikariDataSource other = DevelopmentTest.h2OnDisk(folder)) {
+            shop.start(beans -> {
+                JdbcShop.primary(beans, () -> other);
+                beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+            });
+            shop.sql().execute("CREATE TABLE sale (units int)");
+            BiConsumer<String, Runnable> locked = inTransaction ? shop.sales()::transactional : shop.sales()::locked;
+            Runnable findsNoSale = () ->
+                    assertThat(shop.sql().queryForList("SELECT * FROM sale")).isEmpty();
+
+            assertThatThrownBy(() -> locked.accept(sku, () -> shop.sql().update("INSERT INTO sale VALUES (1)")))
+                    .hasStackTraceContaining("cannot protect a write to the pool 'dataSource': the guard needs");
+            locked.accept(sku, findsNoSale);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"JDBC, false", "JDBC, true", "R2DBC, false", "R2DBC, true"})
+    void rejectsOnlyTheWritesToASecondPoolWithoutTheSchema(Api api, boolean inTransaction) {
+        Site bare = Site.create();
+        twoPools.start(api, main, bare, Access.DEFAULT);
+
+        twoPools.run(sku, inTransaction, null, "SELECT 'UPDATE plain SET sold = 1' AS text");
+        assertThatThrownBy(() -> twoPools.run(sku, inTransaction, null, Site.sale("plain", sku)))
+                .hasStackTraceContaining("cannot protect a write to the pool 'second'");
+
+        assertThat(bare.sold("plain", sku)).isZero();
+        assertThat(bare.hasGuard()).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void acceptsTheWritesToAnExcludedPool(Api api) {
+        Site bare = Site.create();
+        twoPools.start(api, main, bare, Access.DEFAULT, "reactive-lock.fencing.exclude=second");
+
+        twoPools.run(sku, false, null, Site.sale("plain", sku));
+
+        assertThat(bare.sold("plain", sku)).isOne();
+    }
+
+    @Test
+    void rejectsLockedWritesThroughAPoolThatWasUnreachableAtStartupUntilItHasTheSchema() {
+        Site late = Site.create();
+        main.execute("ALTER DATABASE " + late.name() + " ALLOW_CONNECTIONS false");
+        shop.start(
+                onJdbc().andThen(beans -> beans.registerBean("late", HikariDataSource.class, () -> shop.pool(late))));
+        main.execute("ALTER DATABASE " + late.name() + " ALLOW_CONNECTIONS true");
+        JdbcTemplate sql = new JdbcTemplate(shop.context().getBean("late", DataSource.class));
+        Runnable sale = () -> shop.sales().locked(sku, () -> sql.execute(Site.sale("strict", sku)));
+
+        assertThatThrownBy(sale::run).hasStackTraceContaining("cannot protect a write to the pool 'late'");
+        late.withGuard();
+        sale.run();
+
+        assertThat(late.sold("strict", sku)).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void rejectsTheWritesOfARunnerUntilItHasCreatedTheSchema(Api api) {
+        Site second = Site.create();
+        Runnable sale = () -> twoPools.run(sku, false, null, Site.sale("plain", sku));
+        ApplicationRunner runner = arguments -> {
+            assertThatThrownBy(sale::run).hasStackTraceContaining("cannot protect a write to the pool 'second'");
+            second.withGuard();
+            sale.run();
+        };
+
+        twoPools.start(
+                api, main, second, Access.DEFAULT, beans -> beans.registerBean(ApplicationRunner.class, () -> runner));
+
+        assertThat(second.sold("plain", sku)).isOne();
+    }
+
+    /** The primary database lacks the schema too, and may not get it. */
+    @ParameterizedTest
+    @EnumSource
+    void rejectsAWriteDuringBeanCreation(Api api) {
+        Site bare = Site.create();
+        Consumer<GenericApplicationContext> seed =
+                initializing(beans -> twoPools.run(sku, false, null, Site.sale("plain", sku)));
+
+        assertThatThrownBy(() -> twoPools.start(api, bare, bare, Access.DEFAULT, seed, NO_SCHEMA))
+                .hasMessageContaining("'seed'");
+
+        assertThat(bare.sold("plain", sku)).isZero();
+    }
+
+    @Test
+    void rejectsAWriteOnAConnectionFromBeforeTheLock() {
+        Site bare = Site.create();
+        Consumer<GenericApplicationContext> seed = initializing(beans -> {
+            JdbcTemplate sql = new JdbcTemplate(beans.getBean("second", DataSource.class));
+            sql.execute((Connection open) -> {
+                JdbcTemplate earlier = new JdbcTemplate(new SingleConnectionDataSource(open, true));
+                beans.getBean(JdbcShop.Sales.class).locked(sku, () -> earlier.execute(Site.sale("plain", sku)));
+                return true;
+            });
+        });
+
+        assertThatThrownBy(() -> twoPools.start(Api.JDBC, main, bare, Access.DEFAULT, seed))
+                .hasMessageContaining("'seed'");
+
+        assertThat(bare.sold("plain", sku)).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void runsNoLockedMethodIfAPoolHasNoProxy(boolean duringBeanCreation) {
+        AtomicBoolean hasRun = new AtomicBoolean();
+        Consumer<GenericApplicationContext> sale =
+                beans -> beans.getBean(JdbcShop.Sales.class).locked(sku, () -> hasRun.set(true));
+        Consumer<GenericApplicationContext> caller = duringBeanCreation
+                ? initializing(sale)
+                : beans -> beans.registerBean(ApplicationRunner.class, () -> arguments -> sale.accept(beans));
+
+        assertFails(onJdbc(JdbcShop.Sales.class)
+                        .andThen(caller)
+                        .andThen(beans -> beans.getBeanFactory().registerSingleton("early", shop.pool(main))))
+                .hasStackTraceContaining("The pool 'early' is not fenced");
+
+        assertThat(hasRun).isFalse();
+    }
+
+    private static Consumer<GenericApplicationContext> initializing(Consumer<GenericApplicationContext> work) {
+        return beans -> beans.registerBean("seed", InitializingBean.class, () -> () -> work.accept(beans));
+    }
+
+    private Consumer<GenericApplicationContext> onJdbc(Class<?>... services) {
+        return beans -> {
+            JdbcShop.primary(beans, () -> shop.pool(main));
+            List.of(services).forEach(service -> beans.registerBean(service));
+        };
+    }
+
+    private static Consumer<GenericApplicationContext> onR2dbc(Site site, Class<?> service) {
+        return beans -> {
+            beans.registerBean(ConnectionFactory.class, () -> ConnectionFactories.get(site.r2dbcUrl()));
+            beans.registerBean(service);
+        };
+    }
+
+    private static AbstractThrowableAssert<?, ?> assertFails(
+            Consumer<GenericApplicationContext> beans, String... settings) {
+        return assertThatThrownBy(() -> Applications.start(beans, settings).close());
+    }
+}
