@@ -157,6 +157,10 @@ final class PersistenceUnit {
                 (ReactiveSession) create(newSession, core, options.get(), adapted));
     }
 
+    boolean usesPool(@Nullable Object other) {
+        return pool.equals(other);
+    }
+
     private Pool poolOf(SqlConnection connection) {
         Class<?>[] type = {Pool.class};
         return (Pool) Proxy.newProxyInstance(Pool.class.getClassLoader(), type, (proxy, method, arguments) -> {

@@ -19,6 +19,7 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.util.Loggers;
@@ -94,7 +95,7 @@ public final class ClientInternals {
 
     /** Returns the most connections of a pool, or 0 if a wrapper or another version of the client hides them. */
     public static int maxSize(Pool pool) {
-        return SIZE.reach(pool, () -> (Integer) MAX_SIZE.of(CONNECTIONS.of(innermost(pool))))
+        return SIZE.reach(pool, () -> (Integer) MAX_SIZE.of(CONNECTIONS.of(innermost(undecorated(pool)))))
                 .orElse(0);
     }
 
@@ -104,6 +105,30 @@ public final class ClientInternals {
             return layer;
         }
         return innermost((DELEGATE.type().isInstance(layer) ? DELEGATE : RESOURCE).of(layer));
+    }
+
+    /**
+     * Replaces the pool to which a pool of Vert.x 4 passes its calls.
+     *
+     * @param decorator returns a pool that is also a {@link Supplier} of its argument
+     */
+    public static void decorate(Pool pool, UnaryOperator<Pool> decorator) throws ReflectiveOperationException {
+        if (!(DELEGATE.of(pool) instanceof Pool inner)) {
+            throw new NoSuchFieldException(DELEGATE.toString());
+        }
+        DELEGATE.set(pool, decorator.apply(inner));
+    }
+
+    /** Returns the pool that {@link #decorate} wraps, before or after that call, or else the given pool. */
+    public static Pool undecorated(Pool pool) {
+        try {
+            Object layer = DELEGATE.of(pool);
+            return (layer instanceof Supplier<?> decorator ? decorator.get() : layer) instanceof Pool inner
+                    ? inner
+                    : pool;
+        } catch (ReflectiveOperationException hidden) { // decorate fails too
+            return pool;
+        }
     }
 
     /** Returns an object that stays the same for each borrower of one session, or the connection if a wrapper hides it. */

@@ -22,8 +22,6 @@ import org.jspecify.annotations.Nullable;
  * discards it on return.
  */
 final class AgroalKind implements PoolKind {
-    private static final String STATE = "io.agroal.pool.ConnectionHandler$State";
-
     private static final ForeignType DATA_SOURCE_TYPE = named("io.agroal.pool.DataSource");
     private static final ForeignMember POOL = field(DATA_SOURCE_TYPE, "connectionPool");
     private static final ForeignType POOL_TYPE = named("io.agroal.pool.ConnectionPool", "io.agroal.pool.Poolless");
@@ -37,15 +35,6 @@ final class AgroalKind implements PoolKind {
     private static final ForeignType SETTINGS_TYPE =
             named("io.agroal.api.configuration.AgroalConnectionFactoryConfiguration");
     private static final ForeignMember URL = method(SETTINGS_TYPE, "jdbcUrl");
-
-    private static final ForeignType WRAPPER_TYPE = named("io.agroal.pool.wrapper.ConnectionWrapper");
-    private static final ForeignMember GET_HANDLER = method(WRAPPER_TYPE, "getHandler");
-
-    private static final ForeignType HANDLER_TYPE = named("io.agroal.pool.ConnectionHandler");
-    private static final ForeignMember CONNECTION = method(HANDLER_TYPE, "rawConnection");
-    private static final ForeignMember CHANGE_STATE = method(HANDLER_TYPE, "setState", STATE, STATE);
-    private static final ForeignMember CHECKED_OUT = field(named(STATE), "CHECKED_OUT");
-    private static final ForeignMember FLUSH = field(named(STATE), "FLUSH");
 
     @Override
     public List<String> packagePrefixes() {
@@ -72,18 +61,16 @@ final class AgroalKind implements PoolKind {
         return Optional.ofNullable((String) URL.of(SETTINGS.of(FACTORY.of(POOL.of(pool)))));
     }
 
-    /**
-     * Marks the handler only while it is checked out. A marked idle one would stay in the pool unused forever. The
-     * result reports success whenever the handler is found, even if it was not marked.
-     */
+    /** Reports success whenever the handler is found, even if it was idle and so has not been marked. */
     @Override
     public Optional<Eviction> beginEviction(@Nullable Object pool, Connection handle, Connection physical)
-            throws ReflectiveOperationException {
-        Object handler = WRAPPER_TYPE.isInstance(handle) ? GET_HANDLER.of(handle) : findHandler(pool, physical);
+            throws SQLException, ReflectiveOperationException {
+        Object visible = AgroalConnections.visibleHandler(handle);
+        Object handler = visible != null ? visible : findHandler(pool, physical);
         if (handler == null) {
             return Optional.empty();
         }
-        CHANGE_STATE.call(handler, CHECKED_OUT.callFrom(handler.getClass()), FLUSH.callFrom(handler.getClass()));
+        AgroalConnections.flush(handler);
         return Optional.of(Eviction.DONE);
     }
 
@@ -92,13 +79,14 @@ final class AgroalKind implements PoolKind {
      * needed when another proxy hides Agroal's {@code ConnectionWrapper}, which {@code unwrap} cannot return.
      */
     private static @Nullable Object findHandler(@Nullable Object pool, Connection physical)
-            throws ReflectiveOperationException {
+            throws SQLException, ReflectiveOperationException {
         Iterable<?> handlers = (Iterable<?>) ALL_HANDLERS.of(POOL.of(pool));
         if (handlers == null) {
             return null;
         }
         for (Object handler : handlers) {
-            if (CONNECTION.of(handler) instanceof Connection raw && (raw == physical || wraps(raw, physical))) {
+            Connection raw = AgroalConnections.originalOf(handler);
+            if (raw == physical || wraps(raw, physical)) {
                 return handler;
             }
         }
