@@ -128,7 +128,6 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
         }
 
         @Locked(value = "{name}", leaseTime = Write.LEASE_TIME)
-        @Transactional(Transactional.TxType.NEVER)
         void autoCommit(String name, Runnable work) {
             work.run();
         }

@@ -34,7 +34,6 @@ public class Scenarios {
     }
 
     @Locked("item:{sku}")
-    @Transactional(TxType.NEVER)
     void withoutTransaction(String sku, Runnable work) {
         work.run();
     }
@@ -60,6 +59,17 @@ public class Scenarios {
     public int sellWhileStale(String sku) {
         overtake(sku);
         return shop.sell(sku);
+    }
+
+    /** Its update waits for the final flush, by which time the next holder has terminated its session. */
+    @POST
+    @Path("/terminated/{sku}")
+    @Locked("item:{sku}")
+    @Transactional
+    public int sellUntilTerminated(String sku) {
+        int sold = shop.sell(sku);
+        overtake(sku);
+        return sold;
     }
 
     /** Raises the fence as the next holder would, while this thread believes that it still has the lock. */

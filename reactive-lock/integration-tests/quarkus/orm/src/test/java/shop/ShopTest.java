@@ -17,6 +17,7 @@ import io.reactivelock.quarkustests.ShopServers;
 import io.reactivelock.recipes.JobRun;
 import io.reactivelock.recipes.LockedJob;
 import jakarta.inject.Inject;
+import jakarta.transaction.Status;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -27,6 +28,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Mono;
 
 @QuarkusTest
@@ -57,12 +60,13 @@ class ShopTest {
         other = newItem();
     }
 
-    @Test
-    void rejectsAStaleHolderWith409() {
-        HttpResponse<String> response = send("POST", "/scenarios/stale/" + sku).join();
+    @ParameterizedTest
+    @ValueSource(strings = {"/scenarios/stale/", "/scenarios/terminated/"})
+    void rejectsAStaleHolderWith409(String path) {
+        HttpResponse<String> response = send("POST", path + sku).join();
 
         assertThat(response.statusCode()).isEqualTo(409);
-        assertThat(response.body()).contains("urn:reactive-lock:stale", "/scenarios/stale/");
+        assertThat(response.body()).contains("urn:reactive-lock:stale", path);
         assertThat(response.headers().firstValue("Retry-After")).isEmpty();
         assertThat(shop.sell(sku)).isEqualTo(1);
     }
@@ -154,18 +158,59 @@ class ShopTest {
     }
 
     @Test
-    void leavesAHandWrittenLockWithoutAGuardAlone() {
-        BlockingLockClient.create(locks)
-                .runWithLock(
-                        request("own:" + sku),
-                        lease -> QuarkusTransaction.requiringNew().run(() -> write(sku)));
+    void checksTheLockOfAHandWrittenClient() {
+        Runnable work = () -> {
+            QuarkusTransaction.requiringNew().run(() -> write(sku));
+            scenarios.overtake(sku);
+            QuarkusTransaction.requiringNew().run(() -> write(sku));
+        };
 
+        assertThatThrownBy(
+                        () -> BlockingLockClient.create(locks).runWithLock(request("item:" + sku), lease -> work.run()))
+                .isInstanceOf(StaleTokenException.class);
         assertThat(sold(sku)).isEqualTo(1);
+    }
+
+    @Test
+    void reportsARejectedCommitAsStale() {
+        Runnable work = () -> {
+            write(sku);
+            scenarios.overtake(sku);
+        };
+
+        assertThatThrownBy(() -> scenarios.inTransaction(sku, work)).isInstanceOf(StaleTokenException.class);
+        assertThat(sold(sku)).isZero();
+    }
+
+    /** There are more rounds than connections, so a terminated one that stayed in the pool would fail a sale. */
+    @Test
+    void replacesTheConnectionsOfTerminatedHolders() {
+        for (int round = 1; round <= 5; round++) {
+            assertThatThrownBy(() -> scenarios.sellUntilTerminated(sku)).isInstanceOf(StaleTokenException.class);
+            assertThat(shop.sell(sku)).isEqualTo(round);
+        }
+    }
+
+    @Test
+    void rollsBackAtTheTimeoutOfJta() {
+        Runnable slow = () -> {
+            write(sku);
+            await().pollInSameThread()
+                    .atMost(PATIENCE)
+                    .until(() -> QuarkusTransaction.getStatus() == Status.STATUS_ROLLEDBACK);
+            write(sku);
+        };
+
+        assertThatThrownBy(() -> scenarios.withoutTransaction(
+                        sku, () -> QuarkusTransaction.requiringNew().timeout(1).run(slow)))
+                .isInstanceOf(RuntimeException.class);
+        assertThat(shop.sell(sku)).isEqualTo(1);
     }
 
     @Test
     @TestTransaction
     void joinsTheTransactionOfATest() {
+        assertThat(Item.count()).isPositive();
         assertThat(shop.sell(sku)).isEqualTo(1);
         assertThat(shop.sell(sku)).isEqualTo(2);
         assertThat(sold(sku)).isZero();

@@ -1,16 +1,17 @@
 package shop;
 
-import io.quarkus.vertx.VertxContextSupport;
-import java.util.concurrent.TimeUnit;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.quarkus.hibernate.reactive.panache.Panache;
+import io.quarkus.reactive.datasource.ReactiveDataSource;
 import io.quarkus.test.TestReactiveTransaction;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.quarkus.test.common.http.TestHTTPResource;
 import io.quarkus.test.junit.QuarkusTest;
-import io.quarkus.test.vertx.UniAsserter;
 import io.quarkus.test.vertx.RunOnVertxContext;
+import io.quarkus.test.vertx.UniAsserter;
+import io.quarkus.vertx.VertxContextSupport;
 import io.reactivelock.quarkustests.ShopServers;
 import io.smallrye.mutiny.Uni;
 import io.vertx.mutiny.sqlclient.Pool;
@@ -22,11 +23,14 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The annotation on Hibernate Reactive and Panache, inside Quarkus and over HTTP. */
 @QuarkusTest
@@ -37,7 +41,8 @@ class ShopTest {
     /** Five times the size of the pool. */
     private static final int BURST = 20;
 
-    private final HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+    private final HttpClient client =
+            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     @TestHTTPResource("/")
     URI root;
@@ -51,12 +56,20 @@ class ShopTest {
     @Inject
     Reports reports;
 
+    @Inject
+    DirectWrites direct;
+
+    @Inject
+    @ReactiveDataSource("ledger")
+    Pool ledger;
+
     @Test
     void nestedCallsUnderTwoLocksDoNotDeadlock() {
         add("left");
         add("right");
 
-        assertThat(burst(i -> i % 2 == 0 ? "/orders/pair/left/right" : "/orders/pair/right/left")).containsOnly(200);
+        assertThat(burst(i -> i % 2 == 0 ? "/orders/pair/left/right" : "/orders/pair/right/left"))
+                .containsOnly(200);
         assertThat(List.of(sold("left"), sold("right"))).containsOnly(BURST);
     }
 
@@ -93,6 +106,59 @@ class ShopTest {
         assertThat(sold(mistake)).isZero();
     }
 
+    @ParameterizedTest
+    @EnumSource(DirectWrites.Way.class)
+    void aWriteBesideTheSessionCommitsOrRollsBackWithTheMethod(DirectWrites.Way way) throws Throwable {
+        String sku = way.name();
+        add(sku);
+        Supplier<Uni<?>> write = direct.prepare(way, sku);
+
+        VertxContextSupport.subscribeAndAwait(() -> direct.locked(sku, write));
+        assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(() -> direct.locked(
+                        sku, () -> write.get().onItem().failWith(() -> new IllegalStateException("declined")))))
+                .hasMessageContaining("declined");
+        assertThat(sold(sku)).isEqualTo(1);
+
+        VertxContextSupport.subscribeAndAwait(() -> write.get().replaceWithVoid());
+        assertThat(sold(sku)).isEqualTo(2);
+    }
+
+    @Test
+    void failsIfATransactionInsideTheMethodHasRolledBack() {
+        add("plum");
+        Supplier<Uni<?>> recovering = () -> pool.withTransaction(connection -> connection
+                        .query("UPDATE item SET sold = 1 WHERE sku = 'plum'")
+                        .execute()
+                        .onItem()
+                        .failWith(() -> new IllegalStateException("declined")))
+                .onFailure()
+                .recoverWithNull();
+
+        assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(() -> direct.locked("plum", recovering)))
+                .hasMessageContaining("has not committed");
+        assertThat(sold("plum")).isZero();
+    }
+
+    @Test
+    void anotherDatasourceServesOnlyTheReadsOfAHolder() throws Throwable {
+        add("fig");
+        String update = "UPDATE item SET sold = sold + 1 WHERE sku = 'fig'";
+        List<Supplier<Uni<?>>> writes = List.of(
+                () -> ledger.query(update).execute(),
+                () -> ledger.withTransaction(
+                        connection -> connection.preparedQuery(update).execute()));
+
+        VertxContextSupport.subscribeAndAwait(
+                () -> direct.locked("fig", () -> ledger.query("SELECT 1").execute()));
+        for (Supplier<Uni<?>> write : writes) {
+            assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(() -> direct.locked("fig", write)))
+                    .hasMessageContainingAll("'ledger'", "reactive-lock.fencing.exclude");
+            await(write.get());
+        }
+
+        assertThat(sold("fig")).isEqualTo(writes.size());
+    }
+
     @Test
     @RunOnVertxContext
     @TestReactiveTransaction
@@ -122,12 +188,16 @@ class ShopTest {
     }
 
     private CompletableFuture<HttpResponse<String>> post(String path) {
-        HttpRequest request = HttpRequest.newBuilder(root.resolve(path)).timeout(TIMEOUT).POST(HttpRequest.BodyPublishers.noBody()).build();
+        HttpRequest request = HttpRequest.newBuilder(root.resolve(path))
+                .timeout(TIMEOUT)
+                .POST(HttpRequest.BodyPublishers.noBody())
+                .build();
         return client.sendAsync(request, HttpResponse.BodyHandlers.ofString());
     }
 
     private void add(String sku) {
-        await(pool.query("INSERT INTO item (sku, sold) VALUES ('" + sku + "', 0)").execute());
+        await(pool.query("INSERT INTO item (sku, sold) VALUES ('" + sku + "', 0)")
+                .execute());
     }
 
     private int sold(String sku) {

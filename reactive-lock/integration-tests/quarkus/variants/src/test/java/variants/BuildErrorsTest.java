@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 class BuildErrorsTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = Applications.with()
+    static final QuarkusUnitTest APPLICATION = Applications.with("reactive-pg-client")
             .assertException(error -> assertThat(error)
                     .hasStackTraceContaining("Mistakes.unfenced: a blocking method is fenced only on a JDBC datasource")
                     .hasStackTraceContaining("Mistakes.reactive: a Uni is fenced only with Hibernate Reactive")

@@ -37,10 +37,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @QuarkusTestResource(value = DatabaseOnly.class, restrictToAnnotatedClass = true)
 class JdbcOnlyTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = Applications.with("agroal", "jdbc-postgresql")
-            .overrideConfigKey("reactive-lock.fencing.cleanup-age", "1h")
-            .assertLogRecords(logs -> assertThat(Applications.text(logs))
-                    .contains("Ledger.autoCommit returned without committing a JTA transaction"));
+    static final QuarkusUnitTest APPLICATION =
+            Applications.with("agroal", "jdbc-postgresql").overrideConfigKey("reactive-lock.fencing.cleanup-age", "1h");
 
     @Singleton
     static class Ledger {
@@ -51,7 +49,6 @@ class JdbcOnlyTest {
         }
 
         @Locked("ledger:all")
-        @Transactional(TxType.NEVER)
         Object autoCommit(Callable<?> work) throws Exception {
             return work.call();
         }
@@ -111,13 +108,24 @@ class JdbcOnlyTest {
     }
 
     @Test
-    void exemptsATransactionThatCannotBeChecked() throws Exception {
+    void acceptsAReadOnlyTransaction() throws Exception {
         Callable<Object> readOnly = () -> ledger.newTransaction(
                 () -> Applications.query(pool, "SELECT set_config('transaction_read_only', 'on', true)"));
 
-        assertThatThrownBy(() -> ledger.transaction(6, readOnly)).hasStackTraceContaining("read-only");
-        assertThat(ledger.transaction(6, () -> HeldLock.unfenced(readOnly::call)))
-                .isEqualTo("on");
+        assertThat(ledger.transaction(6, readOnly)).isEqualTo("on");
+    }
+
+    @Test
+    void acceptsAnExplicitCheck() throws Exception {
+        ledger.transaction(8, () -> {
+            try (Connection connection = pool.getConnection()) {
+                guard.check(
+                        connection, "ledger:8", HeldLock.current().orElseThrow().token());
+            }
+            return insert(8);
+        });
+
+        assertThat(count(8)).isEqualTo("1");
     }
 
     @Test
@@ -133,7 +141,7 @@ class JdbcOnlyTest {
     }
 
     @Test
-    void onlyWarnsOfAnAutoCommitStatement() throws Exception {
+    void commitsAnAutoCommitStatement() throws Exception {
         ledger.autoCommit(() -> insert(4));
 
         assertThat(count(4)).isEqualTo("1");

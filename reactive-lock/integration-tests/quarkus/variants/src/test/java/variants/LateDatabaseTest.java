@@ -4,15 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.quarkus.test.QuarkusUnitTest;
 import io.quarkus.test.common.QuarkusTestResource;
-import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.quarkus.Locked;
-import io.reactivelock.spi.LockBackend;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.sql.Statement;
+import javax.sql.DataSource;
 import org.eclipse.microprofile.config.Config;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,12 +21,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class LateDatabaseTest {
     @RegisterExtension
     static final QuarkusUnitTest APPLICATION = Applications.with("agroal", "jdbc-postgresql")
-            .overrideConfigKey("reactive-lock.initialize-schema", "never")
             .overrideConfigKey("quarkus.datasource.jdbc.new-connection-sql", "SELECT FROM ready");
 
     @Singleton
     static class Mailer {
-        @Locked(value = "mail", fenced = false)
+        @Locked("mail")
         String send() {
             return "sent";
         }
@@ -37,21 +35,22 @@ class LateDatabaseTest {
     Mailer mailer;
 
     @Inject
-    LockBackend backend;
+    DataSource pool;
 
     @Inject
     Config config;
 
     @Test
-    void startsWithoutTheDatabaseAndLocksOnceItReturns() throws SQLException {
+    void startsWithoutTheDatabaseAndCreatesTheSchemasOnceItReturns() throws SQLException {
         try (Connection connection =
                         DriverManager.getConnection(setting("jdbc.url"), setting("username"), setting("password"));
                 Statement sql = connection.createStatement()) {
             sql.execute("CREATE TABLE ready ()");
         }
-        ((JdbcLockBackend) backend).createSchema().block(Applications.PATIENCE);
 
         assertThat(mailer.send()).isEqualTo("sent");
+        assertThat(Applications.query(pool, "SELECT resource FROM fencing_guard"))
+                .isEqualTo("mail");
     }
 
     private String setting(String name) {

@@ -60,7 +60,7 @@ class ReplacedBeansTest {
         @Inject
         InMemoryLockBackend backend;
 
-        @Locked(value = "item:{sku}", fenced = false)
+        @Locked("item:{sku}")
         boolean isLocked(String sku) {
             return backend.heldBy("item:" + sku).isPresent();
         }

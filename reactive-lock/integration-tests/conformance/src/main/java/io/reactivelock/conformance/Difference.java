@@ -22,12 +22,10 @@ import java.util.Set;
  * in this order and under this title.
  */
 public enum Difference {
-    UNCHECKED_AUTO_COMMIT("Auto-commit", Set.of(Guarantee.STALE_HOLDER, Guarantee.LATE_STATEMENT), QUARKUS_ORM),
     UNCOMMITTED_ADVANCE("Uncommitted advance", Guarantee.OUTER_LOCK, REACTOR, VERTX),
     EXPLICIT_TOKENS("Explicit tokens", Set.of(Guarantee.OUTER_LOCK, Guarantee.LOSS), VERTX, VERTX_WITH_LOCK),
     NO_LEASE("No lease", Guarantee.REENTRANCY, VERTX),
     NO_CANCELLATION("No cancellation", Guarantee.ROLLBACK, VERTX, VERTX_WITH_LOCK),
-    STATEMENT_CONTINUES("Running statement", Guarantee.LOSS, QUARKUS_ORM),
     KEEPS_RESULT(
             "Late loss", Guarantee.UNKNOWN_OUTCOME, JDBC, JDBC_WITH_GUARD, SPRING_BLOCKING, SPRING_JPA, QUARKUS_ORM),
     NESTED_RELEASES(
@@ -38,8 +36,6 @@ public enum Difference {
             MUTINY_WITH_LOCK,
             JDBC,
             JDBC_WITH_GUARD),
-    NO_DETECTION("No detection", Guarantee.DEAD_CONNECTION, QUARKUS_ORM),
-    KEEPS_ROW_LOCKS("Row locks", Guarantee.PAUSED_HOLDER, QUARKUS_ORM),
     RECOVERS_LATER("Next call", Guarantee.HIGHER_FENCE, JDBC, SPRING_BLOCKING, SPRING_JPA),
     RETRIES_ADVANCE("Retry", Guarantee.FAILED_ADVANCE, JDBC_WITH_GUARD, QUARKUS_ORM),
     ADVANCES_IN_WORK("Minimum hold", Guarantee.FAILED_ADVANCE, JDBC, SPRING_BLOCKING, SPRING_JPA),
@@ -54,7 +50,6 @@ public enum Difference {
             VERTX_WITH_LOCK,
             MUTINY,
             MUTINY_WITH_LOCK),
-    NO_ENFORCED_TABLES("No enforced tables", Guarantee.ENFORCED_TABLE, QUARKUS_ORM),
     BLIND_MERGE("Blind merge", Guarantee.EARLIER_ENTITY, QUARKUS_REACTIVE, QUARKUS_ORM),
     NO_ENTITY_CACHE("No bypass", Guarantee.CACHED_ENTITY, SPRING_REACTIVE),
     CACHED_READS("Cached reads", Guarantee.CACHED_ENTITY, SPRING_JPA, QUARKUS_REACTIVE, QUARKUS_ORM),

@@ -1,7 +1,9 @@
 package io.reactivelock.quarkus.internal;
 
-/** The default datasource, through JDBC or through the reactive SQL client. */
+import java.util.Optional;
+
+/** The application's JDBC datasources, or its reactive ones. */
 interface GuardedDatabase {
-    /** Prepares the guard and its schema at startup. Does nothing if the application needs none. */
-    void prepare(LockUsage usage, Settings settings);
+    /** Fences the pools if the application needs that, and returns the schema that it needs. It is called once. */
+    Optional<GuardSchema> prepare();
 }

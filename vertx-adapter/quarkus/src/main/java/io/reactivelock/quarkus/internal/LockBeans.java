@@ -4,6 +4,7 @@ import io.lettuce.core.RedisURI;
 import io.lettuce.core.StaticCredentialsProvider;
 import io.quarkus.arc.ClientProxy;
 import io.quarkus.arc.DefaultBean;
+import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
@@ -31,7 +32,7 @@ import reactor.core.publisher.Mono;
 @Singleton
 class LockBeans {
     private volatile @Nullable LockClient created;
-    private volatile Mono<Void> schemaProbe = Mono.empty();
+    private volatile Mono<Void> schema = Mono.empty();
 
     /** Never falls back to another store, because instances that chose differently would not exclude each other. */
     @Produces
@@ -47,18 +48,28 @@ class LockBeans {
         schemas.forEach(LibrarySchema::activate);
         JdbcLockBackend jdbc =
                 JdbcLockBackend.create(defaultBean(pools, "reactive-lock.store=jdbc needs a default JDBC datasource"));
-        if (settings.initializesSchema) {
-            BlockingCalls.requireBlockingThread("Creating the schema of the locks");
-            BlockingCalls.awaitUninterruptibly(jdbc.createSchema());
-        } else {
-            schemaProbe = Mono.defer(() -> StartupChecks.probeLockSchema(jdbc));
-        }
+        schema = Mono.defer(() -> StartupChecks.probeLockSchema(jdbc))
+                .onErrorResume(LockBeans::isPermanent, missing -> createSchema(jdbc, settings, missing));
         return jdbc;
     }
 
-    /** Fails if the default backend lacks its tables. */
-    Mono<Void> probeSchema() {
-        return Mono.defer(() -> schemaProbe);
+    /** Creates the tables of the default backend if they are missing or outdated. It needs the backend to exist. */
+    Mono<Void> prepareSchema() {
+        return Mono.defer(() -> schema);
+    }
+
+    private static Mono<Void> createSchema(JdbcLockBackend jdbc, Settings settings, Throwable missing) {
+        return (settings.initializesSchema ? jdbc.createSchema() : Mono.<Void>error(missing))
+                .onErrorMap(
+                        LockBeans::isPermanent,
+                        e -> new IllegalStateException(
+                                "The lock store cannot start: " + e.getMessage() + ". If its tables are missing or"
+                                        + " outdated, run reactive_lock.sql as the owner of the schema",
+                                e));
+    }
+
+    private static boolean isPermanent(Throwable failure) {
+        return failure instanceof LockBackendException store && store.kind() == LockBackendException.Kind.PERMANENT;
     }
 
     /** Rejects the settings that it cannot translate, because ignoring them could select another server or drop TLS. */

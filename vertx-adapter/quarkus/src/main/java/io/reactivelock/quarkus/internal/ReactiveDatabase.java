@@ -1,7 +1,6 @@
 package io.reactivelock.quarkus.internal;
 
 import io.quarkus.arc.DefaultBean;
-import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.mutiny.FencedSessions;
@@ -9,18 +8,33 @@ import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.internal.Bridge;
 import io.smallrye.mutiny.Uni;
 import io.vertx.mutiny.sqlclient.Pool;
+import jakarta.enterprise.inject.Any;
+import jakarta.enterprise.inject.Default;
 import jakarta.enterprise.inject.Instance;
 import jakarta.enterprise.inject.Produces;
 import jakarta.inject.Singleton;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** The guard on the default reactive datasource. */
+/** Fences the reactive datasources. That of the guard bean gets the guard's schema. */
 @Singleton
 class ReactiveDatabase implements GuardedDatabase {
+    private final Instance<io.vertx.sqlclient.Pool> beans;
     private final Instance<MutinyFencingGuard> guards;
+    private final Settings settings;
+    private final LockUsage usage;
 
-    ReactiveDatabase(Instance<MutinyFencingGuard> guards) {
+    ReactiveDatabase(
+            @Any Instance<io.vertx.sqlclient.Pool> beans,
+            Instance<MutinyFencingGuard> guards,
+            Settings settings,
+            LockUsage usage) {
+        this.beans = beans;
         this.guards = guards;
+        this.settings = settings;
+        this.usage = usage;
     }
 
     @Produces
@@ -36,22 +50,30 @@ class ReactiveDatabase implements GuardedDatabase {
     }
 
     @Override
-    public void prepare(LockUsage usage, Settings settings) {
-        if (!usage.hasFencedMethod(true)
-                && !usage.injects(MutinyFencingGuard.class)
+    public Optional<GuardSchema> prepare() {
+        if (usage.hasFencedMethod(true)) {
+            Datasource.all(beans, UnaryOperator.identity()).stream()
+                    .filter(datasource -> !datasource.isExcluded(settings))
+                    .forEach(ReactivePoolFence::install);
+        } else if (!usage.injects(MutinyFencingGuard.class)
                 && !usage.injects(FencedSessions.class)
-                && settings.enforcedTables.isEmpty()) {
-            return;
+                && (settings.enforcedTables.isEmpty() || !hasGuard())) {
+            return Optional.empty();
         }
         MutinyFencingGuard guard = guards.get();
-        await(settings.initializesSchema ? guard.createSchema() : guard.verifySchema());
-        settings.enforcedTables.forEach((table, resource) -> await(guard.enforce(table, resource)));
+        return Optional.of(new GuardSchema(
+                offload(guard.verifySchema()),
+                offload(guard.createSchema()),
+                (table, resource) -> offload(guard.enforce(table, resource))));
     }
 
-    /**
-     * Subscribes on another thread, because the reply would otherwise return to a Vert.x context of the blocked one.
-     */
-    private static void await(Uni<Void> call) {
-        BlockingCalls.awaitUninterruptibly(Bridge.mono(call).subscribeOn(Schedulers.boundedElastic()));
+    private boolean hasGuard() {
+        return Datasource.hasDefault(beans.select(Default.Literal.INSTANCE))
+                || guards.getHandle().getBean().getBeanClass() != ReactiveDatabase.class;
+    }
+
+    /** Subscribes on another thread, because the reply would otherwise return to the context of a blocked one. */
+    private static Mono<Void> offload(Uni<Void> call) {
+        return Bridge.mono(call).subscribeOn(Schedulers.boundedElastic());
     }
 }

@@ -1,6 +1,5 @@
 package io.reactivelock.quarkus.internal;
 
-import io.quarkus.runtime.LaunchMode;
 import io.quarkus.runtime.configuration.DurationConverter;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -19,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import org.eclipse.microprofile.config.Config;
 
@@ -28,10 +28,12 @@ final class Settings {
     static final String PREFIX = "reactive-lock.";
     static final String ENFORCE = PREFIX + "fencing.enforce.";
     private static final String ENFORCE_VARIABLE = ENFORCE.replace('-', '.');
+    static final String EXCLUDE = PREFIX + "fencing.exclude";
 
     final boolean storesLocksInDatabase;
     final boolean initializesSchema;
     final boolean bypassesCache;
+    final List<String> excludedPools;
     final String redisUrl;
     final String keyPrefix;
     final LockRequest defaults;
@@ -53,8 +55,11 @@ final class Settings {
             }
         }
         storesLocksInDatabase = choice("store", "jdbc", "redis").orElse(false);
-        initializesSchema = choice("initialize-schema", "always", "never")
-                .orElse(LaunchMode.current().isDevOrTest());
+        initializesSchema = choice("initialize-schema", "always", "never").orElse(true);
+        excludedPools = Stream.of(read("fencing.exclude").split(",", -1))
+                .map(String::strip)
+                .map(name -> name.equals("default") ? Datasource.DEFAULT : name)
+                .toList();
         bypassesCache = choice("hibernate.bypass-cache", "true", "false").orElse(true);
         redisUrl = read("redis.url");
         keyPrefix = read("key-prefix");

@@ -50,7 +50,7 @@ class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
     /** Follows the application's interceptors, so that none of them moves a connection of the library again. */
     @Override
     public int getPriority() {
-        return Integer.MAX_VALUE;
+        return Integer.MAX_VALUE - 1; // AgroalFence is last
     }
 
     /** Does not throw, because Agroal would then lose a place in the pool. The borrower finds the connection closed. */
@@ -120,28 +120,17 @@ class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
         isSettled = true;
     }
 
-    /** Restores the tenant's schema, because deferred triggers use it during the commit. */
-    @Override
-    public void runInside(Connection connection, Statements statements) throws SQLException {
-        String tenant = current(connection);
-        select(connection, home);
-        statements.run();
-        select(connection, tenant);
-    }
-
     private static String current(Connection connection) throws SQLException {
         String sql = isPostgres(connection) ? "SHOW search_path" : "SELECT COALESCE(DATABASE(), '')";
         return JdbcFencingGuard.supports(connection) ? query(connection, sql).get(0) : "";
     }
 
-    /** In a transaction, the search path is local. Restoring a tenant's local one must not pass it to the session. */
     private static void select(Connection connection, @Nullable String schema) throws SQLException {
         if (schema == null || schema.isEmpty()) {
             return;
         }
         if (isPostgres(connection)) {
-            boolean isLocal = !connection.getAutoCommit();
-            query(connection, "SELECT pg_catalog.set_config('search_path', ?, " + isLocal + ")", schema);
+            query(connection, "SELECT pg_catalog.set_config('search_path', ?, false)", schema);
         } else {
             setSchema(connection, schema);
         }

@@ -21,13 +21,6 @@ class MethodValidatorTest {
 
     static class Mistakes {
         @Locked("a")
-        void withoutTransaction() {}
-
-        @Locked("a")
-        @Transactional(TxType.SUPPORTS)
-        void optionalTransaction() {}
-
-        @Locked("a")
         Uni<Void> uniWithoutTransaction() {
             return DONE;
         }
@@ -92,7 +85,6 @@ class MethodValidatorTest {
         void jobWithTwoLocks() {}
     }
 
-    @Transactional
     static class Blocking {
         @Locked("a")
         void sell() {}
@@ -132,8 +124,6 @@ class MethodValidatorTest {
 
     @ParameterizedTest
     @CsvSource({
-        "withoutTransaction, add @Transactional",
-        "optionalTransaction, add @Transactional",
         "uniWithoutTransaction, add @WithTransaction",
         "otherUnit, default persistence unit",
         "uniThatCommitsAFailure, any failure rolls back",
@@ -171,6 +161,12 @@ class MethodValidatorTest {
                 .singleElement()
                 .asString()
                 .contains("only with Hibernate Reactive");
+    }
+
+    @Test
+    void acceptsFencedMethodsWithoutAnyDatasource() {
+        assertThat(errors(Blocking.class)).isEmpty();
+        assertThat(errors(WithoutPanache.class)).isEmpty();
     }
 
     static class TransactionalUni {

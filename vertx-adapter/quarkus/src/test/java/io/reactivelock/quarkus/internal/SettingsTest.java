@@ -15,10 +15,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class SettingsTest {
     @Test
-    void changesNothingInAProductionDatabaseByDefault() {
+    void createsTheSchemaAndLocksInRedisByDefault() {
         Settings settings = Fixtures.settings();
 
-        assertThat(settings.initializesSchema).isFalse();
+        assertThat(settings.initializesSchema).isTrue();
         assertThat(settings.storesLocksInDatabase).isFalse();
         assertThat(settings.applyTo(FencingGuardOptions.defaults()).cleanupAge())
                 .isEmpty();

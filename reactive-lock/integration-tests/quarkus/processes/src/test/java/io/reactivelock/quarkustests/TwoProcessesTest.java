@@ -36,7 +36,6 @@ class TwoProcessesTest {
                 "quarkus.datasource.reactive.max-size", "2",
                 "quarkus.datasource.jdbc.max-size", "2",
                 "quarkus.transaction-manager.default-transaction-timeout", "10m",
-                "reactive-lock.initialize-schema", "always",
                 "reactive-lock.defaults.lease-time", "30m",
                 "reactive-lock.defaults.wait-time", "2m"));
         database = DriverManager.getConnection(

@@ -1,0 +1,98 @@
+package io.reactivelock.quarkus.internal;
+
+import io.reactivelock.pgguard.internal.ConnectionOwner;
+import io.smallrye.mutiny.Uni;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
+import io.vertx.core.Vertx;
+import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.SqlConnection;
+import io.vertx.sqlclient.Transaction;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The guarded transaction of a fenced {@code Uni}, as {@link ReactivePoolFence} lends it out. A borrower's own
+ * transaction becomes a part of it. If that part does not commit, the whole method fails, because a rollback to a
+ * savepoint could also undo the statements of a concurrent borrower.
+ */
+final class JoinedTransaction {
+    private final ConnectionOwner session;
+    private final AtomicInteger uncommittedParts = new AtomicInteger();
+    private volatile boolean hasEnded;
+
+    private JoinedTransaction(ConnectionOwner session) {
+        this.session = session;
+    }
+
+    /** Runs a method's body on the Vert.x context of its session, which no other transaction shares. */
+    static Uni<?> around(LockedMethod method, Object session, Supplier<Uni<?>> body) {
+        JoinedTransaction outer = current();
+        if (outer != null && outer.session.equals(session)) {
+            return body.get();
+        }
+        JoinedTransaction joined = new JoinedTransaction((ConnectionOwner) session);
+        Objects.requireNonNull(Vertx.currentContext()).putLocal(JoinedTransaction.class, joined);
+        return body.get().invoke(() -> {
+            joined.hasEnded = true;
+            if (joined.uncommittedParts.get() > 0) {
+                throw new IllegalStateException(method.name() + " was rolled back, because a transaction inside it"
+                        + " has not committed. Handle that failure outside the method");
+            }
+        });
+    }
+
+    static @Nullable JoinedTransaction current() {
+        Context context = Vertx.currentContext();
+        return context == null ? null : context.getLocal(JoinedTransaction.class);
+    }
+
+    /** Returns the transaction's connection for one borrower, or null if it belongs to another pool. */
+    @Nullable
+    SqlConnection borrowFrom(Pool pool) {
+        SqlConnection connection = session.connectionFrom(pool);
+        if (connection == null) {
+            return null;
+        }
+        AtomicReference<@Nullable Transaction> open = new AtomicReference<>();
+        return (SqlConnection) Proxies.create(
+                (self, method, arguments) -> switch (method.getName()) {
+                    case "begin" -> ReactivePoolFence.reply(Future.succeededFuture(begin(open)), method, arguments);
+                    case "transaction" -> open.get();
+                    default -> Proxies.forward(connection, method, arguments);
+                },
+                connection.getClass().getInterfaces());
+    }
+
+    private Transaction begin(AtomicReference<@Nullable Transaction> open) {
+        if (hasEnded) {
+            throw new IllegalStateException("A transaction cannot begin after the end of its locked method");
+        }
+        uncommittedParts.incrementAndGet();
+        Promise<Void> completion = Promise.promise();
+        Transaction part = (Transaction) Proxies.create(
+                (self, method, arguments) -> switch (method.getName()) {
+                    case "commit" -> {
+                        open.set(null);
+                        if (completion.tryComplete()) {
+                            uncommittedParts.decrementAndGet();
+                        }
+                        yield ReactivePoolFence.reply(completion.future(), method, arguments);
+                    }
+                    case "rollback" -> {
+                        open.set(null);
+                        completion.tryFail("The transaction was rolled back");
+                        yield ReactivePoolFence.reply(Future.succeededFuture(), method, arguments);
+                    }
+                    case "completion" -> ReactivePoolFence.reply(completion.future(), method, arguments);
+                    default -> Proxies.forward(this, method, arguments);
+                },
+                Transaction.class);
+        open.set(part);
+        return part;
+    }
+}
