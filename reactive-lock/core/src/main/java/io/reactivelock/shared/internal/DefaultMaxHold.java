@@ -3,7 +3,9 @@ package io.reactivelock.shared.internal;
 import io.reactivelock.LockRequest;
 import java.time.Duration;
 
-/** The maximum hold time that Spring and Quarkus apply if the application sets none, so that hung work loses its lock. */
+/**
+ * The maximum hold time that Spring and Quarkus apply if the application sets none, so that hung work loses its lock.
+ */
 public final class DefaultMaxHold {
     private static final Duration OF_CALL = Duration.ofHours(1);
     private static final Duration OF_JOB = Duration.ofHours(24);
@@ -19,7 +21,9 @@ public final class DefaultMaxHold {
         return request.maxHold(limit.compareTo(request.leaseTime()) < 0 ? request.leaseTime() : limit);
     }
 
-    /** Returns whether a maximum hold time equals one of the defaults, so that the application may not have chosen it. */
+    /**
+     * Returns whether a maximum hold time equals one of the defaults, so that the application may not have chosen it.
+     */
     public static boolean matches(Duration maxHold) {
         return maxHold.equals(OF_CALL) || maxHold.equals(OF_JOB);
     }

@@ -7,7 +7,8 @@ sealed interface JobKind {
     /**
      * A method that Spring or Quarkus triggers. It never runs without recording its period.
      *
-     * @param isRetried whether an annotation retries it, so that a call may repeat a run that has failed on this instance
+     * @param isRetried whether an annotation retries it, so that a call may repeat a run that has failed on this
+     *     instance
      */
     record Annotated(boolean isRetried) implements JobKind {}
 

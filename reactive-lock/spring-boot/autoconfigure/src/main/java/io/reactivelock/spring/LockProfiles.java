@@ -69,8 +69,8 @@ public final class LockProfiles {
     }
 
     /**
-     * Returns a factory whose requests have a maximum hold time only if their settings have one. Use it for work without
-     * an end, such as a leader's.
+     * Returns a factory whose requests have a maximum hold time only if their settings have one. Use it for work
+     * without an end, such as a leader's.
      *
      * @return a factory with the same settings
      */

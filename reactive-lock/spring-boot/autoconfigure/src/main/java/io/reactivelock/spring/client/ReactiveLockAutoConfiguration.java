@@ -99,8 +99,8 @@ public final class ReactiveLockAutoConfiguration {
     }
 
     /**
-     * Logs which lock store is in use, and rejects the properties of others. Adding a dependency can change it, and instances with different stores do not
-     * exclude each other.
+     * Logs which lock store is in use, and rejects the properties of others. Adding a dependency can change it, and
+     * instances with different stores do not exclude each other.
      */
     private static void reportStore(ConfigurableListableBeanFactory beans, LockBackend store) {
         for (String name : beans.getBeanNamesForType(LockBackend.class, false, false)) {

@@ -14,9 +14,10 @@ import org.springframework.asm.SpringAsmInfo;
 import org.springframework.asm.Type;
 
 /**
- * Follows the bean and the parameters of an entry through the variables and the operand stack of one method, and reports
- * the operands of each call. A value is {@link #BEAN}, a parameter's position, or {@link #UNKNOWN}. As in the JVM, a long
- * or a double takes two slots. It reads the code once, from top to bottom, and keeps only what all branches agree on.
+ * Follows the bean and the parameters of an entry through the variables and the operand stack of one method, and
+ * reports the operands of each call. A value is {@link #BEAN}, a parameter's position, or {@link #UNKNOWN}. As in the
+ * JVM, a long or a double takes two slots. It reads the code once, from top to bottom, and keeps only what all branches
+ * agree on.
  */
 final class ValueTracker extends MethodVisitor implements Opcodes {
     static final int UNKNOWN = -1;
@@ -210,7 +211,9 @@ final class ValueTracker extends MethodVisitor implements Opcodes {
         frame.stack().addAll(Collections.nCopies(slots, value));
     }
 
-    /** Returns the lowest of the slots. The stack omits the unknown values at its bottom, such as a caught exception. */
+    /**
+     * Returns the lowest of the slots. The stack omits the unknown values at its bottom, such as a caught exception.
+     */
     private int pop(int slots) {
         int value = UNKNOWN;
         for (int i = 0; i < slots; i++) {

@@ -57,7 +57,9 @@ final class ElectionMethods {
         return areOnlyScheduled;
     }
 
-    /** Returns whether the election has jobs, but this instance schedules none of them. They would not run if it led. */
+    /**
+     * Returns whether the election has jobs, but this instance schedules none of them. They would not run if it led.
+     */
     boolean isIdle() {
         return hasDisabledJob && !hasEnabledJob;
     }
