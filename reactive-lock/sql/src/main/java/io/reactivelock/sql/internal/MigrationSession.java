@@ -62,6 +62,11 @@ public final class MigrationSession {
                 connection.getClass().getClassLoader(), new Class<?>[] {Connection.class}, calls);
     }
 
+    /** Marks a connection from {@link #mark} again, after a tool has cleared the session's variables. */
+    public static void restoreMark(Connection connection) throws SQLException {
+        setMark(connection);
+    }
+
     /** Returns null for a database that has no enforced tables. */
     private static @Nullable Unmark setMark(Connection connection) throws SQLException {
         String product = connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT);

@@ -11,7 +11,6 @@ import jakarta.inject.Singleton;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -30,7 +29,7 @@ record Datasource<T>(T pool, List<String> names) {
      * @param unwrap returns the pool behind a bean
      */
     static <T> List<Datasource<T>> all(Instance<T> beans, UnaryOperator<T> unwrap) {
-        Map<T, Datasource<T>> found = new IdentityHashMap<>();
+        IdentityHashMap<T, Datasource<T>> found = new IdentityHashMap<>();
         for (Instance.Handle<T> handle : beans.handles()) {
             Bean<T> bean = handle.getBean();
             if (isActive(bean) && (bean.getScope() == ApplicationScoped.class || bean.getScope() == Singleton.class)) {
