@@ -8,6 +8,7 @@ import io.quarkus.test.QuarkusUnitTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.quarkustests.ShopServers;
+import jakarta.enterprise.context.control.ActivateRequestContext;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
 import jakarta.persistence.Cacheable;
@@ -16,13 +17,9 @@ import jakarta.persistence.Id;
 import jakarta.transaction.Transactional;
 import java.util.List;
 import java.util.concurrent.Callable;
-import java.util.logging.SimpleFormatter;
 import org.hibernate.Session;
 import org.hibernate.SessionFactory;
 import org.hibernate.StatelessSession;
-import org.hibernate.annotations.NamedQuery;
-import org.hibernate.annotations.NaturalId;
-import org.hibernate.annotations.NaturalIdCache;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -34,24 +31,13 @@ class CachesTest {
             .overrideConfigKey("quarkus.hibernate-orm.packages", "shop")
             .overrideConfigKey("quarkus.hibernate-orm.statistics", "true")
             .overrideConfigKey("quarkus.hibernate-orm.archive.packages", "shop")
-            .overrideConfigKey("quarkus.hibernate-orm.archive.datasource", "<default>")
-            .setLogRecordPredicate(log -> String.valueOf(log.getMessage()).contains("second-level cache"))
-            .assertLogRecords(logs -> assertThat(logs)
-                    .extracting(new SimpleFormatter()::formatMessage)
-                    .anyMatch(text -> text.contains("the natural IDs of [shop.CachesTest$Shelf]"))
-                    .anyMatch(text -> text.contains("The named queries [shelves] have"))
-                    .anyMatch(text -> text.contains("[shop.CachesTest$Store.withoutTransaction] can read")));
+            .overrideConfigKey("quarkus.hibernate-orm.archive.datasource", "<default>");
 
     @Entity(name = "Shelf")
     @Cacheable
-    @NaturalIdCache
-    @NamedQuery(name = "shelves", query = "from Shelf")
     public static class Shelf {
         @Id
         public int id;
-
-        @NaturalId
-        public String label = "fruit";
 
         public int sold;
     }
@@ -65,7 +51,9 @@ class CachesTest {
         }
 
         @Locked(value = "shelf", fenced = false)
-        void withoutTransaction() {}
+        <T> T withoutTransaction(Callable<T> work) throws Exception {
+            return work.call();
+        }
     }
 
     @Inject
@@ -85,7 +73,8 @@ class CachesTest {
     Session archive;
 
     @Test
-    void onlyLockedTransactionsBypassTheCachesOfEachUnit() throws Exception {
+    @ActivateRequestContext
+    void onlyLockHoldersBypassTheCachesOfEachUnit() throws Exception {
         Callable<List<Integer>> read = () -> List.of(
                 session.find(Shelf.class, 0).sold,
                 stateless.get(Shelf.class, 0).sold,
@@ -93,12 +82,16 @@ class CachesTest {
                 session.createQuery("select max(sold) from Shelf", Integer.class)
                         .setCacheable(true)
                         .getSingleResult());
-        update("INSERT INTO shelf (id, label, sold) VALUES (0, 'fruit', 0)");
+        update("INSERT INTO shelf (id, sold) VALUES (0, 0)");
         QuarkusTransaction.requiringNew().call(read);
         update("UPDATE shelf SET sold = 1");
 
         assertThat(QuarkusTransaction.requiringNew().call(read)).containsOnly(0);
+        assertThat(read.call()).containsOnly(0);
         assertThat(store.locked(read)).containsOnly(1);
+
+        update("UPDATE shelf SET sold = 2");
+        assertThat(store.withoutTransaction(read)).containsOnly(2);
     }
 
     @Test

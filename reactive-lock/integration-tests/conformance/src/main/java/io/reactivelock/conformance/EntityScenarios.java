@@ -25,7 +25,7 @@ public interface EntityScenarios {
     }
 
     @Scenario(Guarantee.EARLIER_ENTITY)
-    default void rejectsAnEarlierEntityThatAnotherHolderHasChanged() throws SQLException {
+    default void losesNoUpdateToAnEarlierEntityThatAnotherHolderHasChanged() throws SQLException {
         Account account = scene().knownAccount();
         Pause pause = scene().pause();
         Call request = scene().callUntil(pause, saveEarlierEntity(account, pause));
@@ -33,12 +33,12 @@ public interface EntityScenarios {
         assertThat(account.tryDepositOfPredecessor()).isTrue();
         pause.resume();
 
-        if (scene().has(Difference.BLIND_MERGE)) {
-            request.succeeds();
-            assertThat(account.balance()).isOne();
-        } else {
-            request.failure().hasStackTraceContaining("OptimisticLockingFailureException");
+        if (scene().has(Difference.DETACHED_ENTITY)) {
+            request.failure().hasStackTraceContaining("pass the ID, and load inside the lock");
             assertThat(account.balance()).isEqualTo(SUCCESSORS_DEPOSIT);
+        } else {
+            request.succeeds();
+            assertThat(account.balance()).isEqualTo(SUCCESSORS_DEPOSIT + 1);
         }
         account.awaitRelease();
     }

@@ -20,6 +20,9 @@ public enum SessionState {
             + " That session holds a connection while the guard waits for another, so concurrent requests can deadlock"
             + " the pool. Move the query into the locked transaction, or wrap only the query in Panache.withSession";
 
+    /** The property of a guarded session that has a list of its resource, and its token's value and holder. */
+    public static final String GRANT = "io.reactivelock.grant";
+
     public boolean hasTransaction() {
         return this == ROLLBACK_ONLY || this == TRANSACTION;
     }

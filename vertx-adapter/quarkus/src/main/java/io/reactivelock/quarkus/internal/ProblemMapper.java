@@ -6,9 +6,11 @@ import io.reactivelock.fencing.internal.http.GuardProblems;
 import io.reactivelock.shared.internal.InvalidKeyException;
 import io.reactivelock.shared.internal.LockProblem;
 import jakarta.annotation.Priority;
+import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Inject;
 import jakarta.ws.rs.Priorities;
 import jakarta.ws.rs.core.Context;
+import jakarta.ws.rs.core.FeatureContext;
 import jakarta.ws.rs.core.HttpHeaders;
 import jakarta.ws.rs.core.Response;
 import jakarta.ws.rs.core.UriInfo;
@@ -60,6 +62,23 @@ public abstract class ProblemMapper {
         @Override
         public Response toResponse(InvalidKeyException failure) {
             return respond(LockProblem.ofLock(failure), failure);
+        }
+    }
+
+    /** A bean that supplies the mapper for an optional library. */
+    interface Source {
+        Object mapper(ProblemMapper problems);
+    }
+
+    @Provider
+    public static class ForOptionalLibraries extends ProblemMapper implements jakarta.ws.rs.core.Feature {
+        @Inject
+        Instance<Source> sources;
+
+        @Override
+        public boolean configure(FeatureContext context) {
+            sources.forEach(source -> context.register(source.mapper(this)));
+            return true;
         }
     }
 

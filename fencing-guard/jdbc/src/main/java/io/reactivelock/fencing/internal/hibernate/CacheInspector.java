@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal.hibernate;
 
+import io.reactivelock.shared.internal.AnnotatedLocks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -15,27 +16,25 @@ import org.hibernate.query.named.NamedQueryMemento;
 public final class CacheInspector {
     private CacheInspector() {}
 
-    /** Returns the names of the entities that are both cached and mutable. */
-    public static Set<String> cachedEntities(SessionFactoryImplementor unit) {
-        return entities(unit, entity -> entity.canReadFromCache() && entity.isMutable());
-    }
-
-    /** Returns a warning for each kind of read that uses the caches even if its session bypasses them. */
-    public static List<String> warnings(SessionFactoryImplementor unit) {
-        List<String> warnings = new ArrayList<>();
+    /** Throws {@link IllegalStateException} if a read would use the caches even if its session bypasses them. */
+    public static void requireBypassable(SessionFactoryImplementor unit) {
+        List<String> problems = new ArrayList<>();
         Set<String> naturalIds = entities(unit, EntityPersister::hasNaturalIdCache);
         if (!naturalIds.isEmpty()) {
-            warnings.add("Hibernate's second-level cache holds the natural IDs of " + naturalIds + ", which a"
+            problems.add("Hibernate's second-level cache holds the natural IDs of " + naturalIds + ", which a"
                     + " lock cannot bypass. A holder can load the wrong entity after another instance has changed or"
-                    + " reused an ID. Remove @NaturalIdCache, or find these entities with a query");
+                    + " reused an ID. Remove @NaturalIdCache.");
         }
         Set<String> queries = queriesThatReadTheCache(unit);
         if (!queries.isEmpty()) {
-            warnings.add("The named queries " + queries + " have their own cache mode, so a lock holder can read an"
+            problems.add("The named queries " + queries + " have their own cache mode, so a lock holder can read an"
                     + " outdated copy of their results from the second-level cache. Declare them with JPA's"
-                    + " annotations and no cache mode, or set cacheRetrieveMode = BYPASS");
+                    + " annotations and no cache mode, or set cacheRetrieveMode = BYPASS.");
         }
-        return warnings;
+        if (!problems.isEmpty()) {
+            throw new IllegalStateException(String.join(" ", problems) + " If all instances share one consistent"
+                    + " cache, set " + AnnotatedLocks.BYPASS_CACHE + "=false.");
+        }
     }
 
     private static Set<String> entities(SessionFactoryImplementor unit, Predicate<EntityPersister> filter) {
@@ -50,7 +49,8 @@ public final class CacheInspector {
 
     /** A query that is not cacheable still loads the associations of its results from the cache. */
     private static Set<String> queriesThatReadTheCache(SessionFactoryImplementor unit) {
-        boolean cachesEntities = !cachedEntities(unit).isEmpty();
+        boolean cachesEntities = !entities(unit, entity -> entity.canReadFromCache() && entity.isMutable())
+                .isEmpty();
         boolean cachesQueries = unit.getSessionFactoryOptions().isQueryCacheEnabled();
         Set<String> names = new TreeSet<>();
         Consumer<NamedQueryMemento<?>> inspect = query -> {

@@ -22,8 +22,14 @@ final class Rows {
     final Shop shop;
     final String id = UUID.randomUUID().toString();
 
-    Rows(Shop shop) {
+    /** Whether {@link #locked} takes the lock, or only begins a transaction. */
+    final boolean isLocking;
+
+    private boolean hasRival;
+
+    Rows(Shop shop, boolean isLocking) {
         this.shop = shop;
+        this.isLocking = isLocking;
         given(
                 "INSERT INTO shelf (id, weight) VALUES (?, 0)",
                 "INSERT INTO product (id, shelf_id, sold, width, height) SELECT id, id, 0, 0, 0 FROM shelf WHERE id = ?",
@@ -49,9 +55,14 @@ final class Rows {
 
     /** Runs statements as another holder of the lock. */
     void rival(String... statements) {
+        hasRival = true;
         CompletableFuture.runAsync(
                         () -> locked(() -> Stream.of(statements).forEach(this::sql)), task -> new Thread(task).start())
                 .join();
+    }
+
+    boolean hasRival() {
+        return hasRival;
     }
 
     void sql(String statement) {
@@ -89,7 +100,12 @@ final class Rows {
     }
 
     void locked(Runnable... steps) {
-        shop.service.locked(id, () -> Stream.of(steps).forEach(Runnable::run));
+        Runnable work = () -> Stream.of(steps).forEach(Runnable::run);
+        if (isLocking) {
+            shop.service.locked(id, work);
+        } else {
+            shop.service.inTransaction(work);
+        }
     }
 
     /** Changes and saves an entity under a permit, which others can hold at the same time. */

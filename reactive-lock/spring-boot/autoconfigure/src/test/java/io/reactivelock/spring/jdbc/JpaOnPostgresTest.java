@@ -7,18 +7,18 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
-import io.reactivelock.Waiting;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
-import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
+import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
+import jakarta.persistence.Id;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
@@ -30,6 +30,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.hibernate.CacheMode;
 import org.hibernate.Session;
+import org.hibernate.annotations.NamedQuery;
+import org.hibernate.annotations.NaturalId;
+import org.hibernate.annotations.NaturalIdCache;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,7 +58,6 @@ import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 import org.springframework.transaction.support.TransactionTemplate;
-import reactor.core.publisher.Mono;
 
 @ExtendWith(OutputCaptureExtension.class)
 @Tag("full")
@@ -231,7 +233,7 @@ class JpaOnPostgresTest extends JpaContract {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void onlyCodeUnderALockBypassesTheSecondLevelCache(boolean bypass, CapturedOutput output) {
+    void onlyCodeUnderALockBypassesTheSecondLevelCache(boolean bypass) {
         try (ConfigurableApplicationContext context = application(newDatabase(), EarlyFactory.class)
                 .run("--cache=ALL", "--reactive-lock.hibernate.bypass-cache=" + bypass)) {
             JpaShop.Sales shop = context.getBean(JpaShop.Sales.class);
@@ -271,24 +273,32 @@ class JpaOnPostgresTest extends JpaContract {
 
             int locked = bypass ? 1 : 0;
             assertThat(reads).containsExactly(locked, 0, locked, 0, locked, 0, locked, 0);
-            assertThat(output).doesNotContain("mutable natural IDs");
-            assertThat(output.getAll().contains("The named queries [skus]")).isEqualTo(bypass);
         }
     }
 
-    static class ReactiveSales {
-        @Locked(name = "a", fenced = Locked.Fencing.FALSE)
-        public Mono<Void> sell() {
-            return Mono.empty();
-        }
+    @Entity(name = "Label")
+    @NaturalIdCache
+    @NamedQuery(name = "labels", query = "from Label")
+    static class Label {
+        @Id
+        int id;
+
+        @NaturalId
+        String name = "";
     }
 
     @Test
-    void warnsThatAReactiveMethodCannotBypassTheCache(CapturedOutput output) {
-        try (ConfigurableApplicationContext context =
-                application(newDatabase(), ReactiveSales.class).run("--cache=ALL")) {
-            context.getBean(ReactiveSales.class).sell().block(PATIENCE);
-            Waiting.waitUntil(() -> output.getAll().contains("ReactiveSales.sell can read an outdated copy"));
+    void cachedReadsThatNoSessionCanBypassFailStartup() {
+        String url = newDatabase();
+        String[] settings = {"--cache=ALL", "--entity=" + Label.class.getName()};
+
+        assertThatThrownBy(() -> application(url).run(settings).close())
+                .hasStackTraceContaining("the natural IDs of [" + Label.class.getName())
+                .hasStackTraceContaining("The named queries [labels]");
+        try (ConfigurableApplicationContext context = application(url)
+                .properties("reactive-lock.hibernate.bypass-cache=false")
+                .run(settings)) {
+            assertThat(context.isActive()).isTrue();
         }
     }
 }

@@ -19,7 +19,6 @@ import javax.sql.DataSource;
 import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.spring.annotation.EnableSchedulerLock;
 import net.javacrumbs.shedlock.spring.annotation.SchedulerLock;
-import org.hibernate.annotations.NamedQuery;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Import;
@@ -50,7 +49,7 @@ class JpaShop {
     LocalContainerEntityManagerFactoryBean entityManagerFactory(DataSource pool, Environment environment) {
         LocalContainerEntityManagerFactoryBean factory = new LocalContainerEntityManagerFactoryBean();
         factory.setDataSource(pool);
-        factory.setManagedTypes(PersistenceManagedTypes.of(Stock.class.getName()));
+        factory.setManagedTypes(PersistenceManagedTypes.of(environment.getProperty("entity", Stock.class.getName())));
         factory.setJpaVendorAdapter(new HibernateJpaVendorAdapter());
         factory.setJpaPropertyMap(Map.of(
                 "hibernate.hbm2ddl.auto",
@@ -75,7 +74,6 @@ class JpaShop {
 
     @Entity
     @Table(name = "stock")
-    @NamedQuery(name = "skus", query = "select sku from JpaShop$Stock")
     static class Stock {
         @Id
         String sku = "";

@@ -1,11 +1,11 @@
 package io.reactivelock.spring.internal.orm;
 
 import io.reactivelock.blocking.internal.ThreadLeases;
+import io.reactivelock.blocking.internal.hibernate.CacheModes;
 import jakarta.persistence.CacheRetrieveMode;
 import jakarta.persistence.EntityManager;
 import java.util.ArrayList;
 import java.util.List;
-import org.hibernate.CacheMode;
 import org.hibernate.boot.spi.SessionFactoryOptions;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
@@ -20,12 +20,9 @@ import org.springframework.transaction.support.TransactionSynchronizationManager
  * locked method, and during a transaction that begins under a lock.
  */
 public final class CacheBypass {
-    /** Hibernate's {@code find} ignores the session's cache mode, but not this property. */
-    private static final String RETRIEVE_MODE = "jakarta.persistence.cache.retrieveMode";
-
     static void coverNewSession(EntityManager entities) {
         if (!ThreadLeases.all().isEmpty() && cachingSession(entities) != null) {
-            entities.setProperty(RETRIEVE_MODE, CacheRetrieveMode.BYPASS);
+            entities.setProperty(CacheModes.RETRIEVE_MODE, CacheRetrieveMode.BYPASS);
         }
     }
 
@@ -42,25 +39,10 @@ public final class CacheBypass {
             SessionImplementor session =
                     resource instanceof EntityManagerHolder holder ? cachingSession(holder.getEntityManager()) : null;
             if (session != null) {
-                restores.add(bypass(session));
+                restores.add(CacheModes.bypass(session));
             }
         }
         return restores;
-    }
-
-    private static Runnable bypass(SessionImplementor session) {
-        CacheMode mode = session.getCacheMode();
-        CacheRetrieveMode property = session.getProperties().get(RETRIEVE_MODE) instanceof CacheRetrieveMode own
-                ? own
-                : mode.getJpaRetrieveMode();
-        session.setProperty(RETRIEVE_MODE, CacheRetrieveMode.BYPASS);
-        session.setCacheStoreMode(mode.getJpaStoreMode()); // the property has reset it
-        return () -> {
-            if (session.isOpen()) {
-                session.setProperty(RETRIEVE_MODE, property);
-                session.setCacheMode(mode);
-            }
-        };
     }
 
     /** Returns null for a closed session, for another JPA provider, and for a persistence unit without a cache. */

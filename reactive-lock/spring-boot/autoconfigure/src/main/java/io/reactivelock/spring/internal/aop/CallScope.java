@@ -1,0 +1,50 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.spring.internal.cache.LockedCall;
+import io.reactivelock.spring.internal.data.EntityArguments;
+import org.aopalliance.intercept.MethodInvocation;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Shows a locked call to Spring Data's callbacks and to the caches.
+ *
+ * @param isFenced whether one of the method's locks is fenced
+ */
+record CallScope(EntityArguments entities, boolean isFenced) {
+    @FunctionalInterface
+    interface Body {
+        @Nullable
+        Object run() throws Throwable;
+    }
+
+    @Nullable
+    Object run(MethodInvocation call, Body body) throws Throwable {
+        Runnable exit = entities.enter(call.getArguments());
+        LockedCall cached = isFenced ? LockedCall.enter(call.getMethod()) : null;
+        try {
+            return body.run();
+        } catch (Throwable e) {
+            if (cached != null) {
+                cached.fail();
+            }
+            throw e;
+        } finally {
+            if (cached != null) {
+                cached.exit();
+            }
+            exit.run();
+        }
+    }
+
+    <T> Mono<T> around(MethodInvocation call, Mono<T> locked) {
+        Mono<T> scoped = locked.contextWrite(context -> entities.enter(context, call.getArguments()));
+        return isFenced ? LockedCall.around(call.getMethod(), scoped) : scoped;
+    }
+
+    <T> Flux<T> around(MethodInvocation call, Flux<T> locked) {
+        Flux<T> scoped = locked.contextWrite(context -> entities.enter(context, call.getArguments()));
+        return isFenced ? LockedCall.around(call.getMethod(), scoped) : scoped;
+    }
+}

@@ -1,0 +1,333 @@
+package io.reactivelock.spring.entities;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.LockRequest;
+import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.spring.Locked;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.IntSupplier;
+import java.util.function.ToIntFunction;
+import javax.sql.DataSource;
+import org.apache.ibatis.annotations.CacheNamespace;
+import org.apache.ibatis.annotations.Select;
+import org.apache.ibatis.session.SqlSessionFactory;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.mybatis.spring.SqlSessionFactoryBean;
+import org.mybatis.spring.SqlSessionTemplate;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
+import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.context.annotation.Primary;
+import org.springframework.core.env.Environment;
+import org.springframework.dao.OptimisticLockingFailureException;
+import org.springframework.data.annotation.Id;
+import org.springframework.data.jdbc.core.JdbcAggregateOperations;
+import org.springframework.data.jdbc.repository.config.AbstractJdbcConfiguration;
+import org.springframework.data.relational.core.mapping.Table;
+import org.springframework.jdbc.core.JdbcTemplate;
+import org.springframework.jdbc.core.namedparam.NamedParameterJdbcTemplate;
+import org.springframework.jdbc.support.JdbcTransactionManager;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionTemplate;
+
+/** Neither a cache nor an argument of Spring Data JDBC gives a blocking holder an outdated row to save. */
+@Tag("long")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Execution(ExecutionMode.SAME_THREAD)
+class BlockingCachesAndArgumentsTest {
+    private ConfigurableApplicationContext context;
+    private JdbcTemplate sql;
+    private Shelf shelf;
+    private Sales sales;
+    private String sku;
+
+    @Table("item")
+    record Item(@Id String sku, int sold) {}
+
+    @CacheNamespace
+    interface Items {
+        @Select("SELECT sold FROM item WHERE sku = #{sku}")
+        int sold(String sku);
+    }
+
+    static class Shelf {
+        private final JdbcTemplate sql;
+
+        Shelf(JdbcTemplate sql) {
+            this.sql = sql;
+        }
+
+        public int read(String sku) {
+            return sql.queryForList("SELECT sold FROM item WHERE sku = ?", Integer.class, sku).stream()
+                    .mapToInt(sold -> sold == null ? 0 : sold)
+                    .sum();
+        }
+
+        @Cacheable("sold")
+        public int sold(String sku) {
+            return read(sku);
+        }
+
+        @Cacheable(cacheNames = "synchronized", cacheManager = "second", sync = true)
+        public int soldInSync(String sku) {
+            return read(sku);
+        }
+
+        @Cacheable("constant")
+        public int constant(String sku) {
+            return read(sku);
+        }
+
+        @Locked("item:#{#sku}")
+        @Cacheable("sold")
+        public int locked(String sku) {
+            return read(sku);
+        }
+
+        @CachePut(cacheNames = "sold", key = "#p0")
+        @CacheEvict(cacheNames = "synchronized", cacheManager = "second", key = "#p0")
+        public int store(String sku, int sold) {
+            sql.update("UPDATE item SET sold = ? WHERE sku = ?", sold, sku);
+            return sold;
+        }
+    }
+
+    static class Sales {
+        @Locked("item:#{#sku}")
+        public int locked(String sku, IntSupplier work) {
+            return work.getAsInt();
+        }
+
+        @Locked(name = "item:#{#sku}", fenced = Locked.Fencing.FALSE)
+        public int unfenced(String sku, IntSupplier work) {
+            return work.getAsInt();
+        }
+
+        @Locked("item:#{#item.sku}")
+        @Transactional
+        public void sell(Item item, JdbcAggregateOperations items) {
+            items.update(new Item(item.sku(), item.sold() + 1));
+        }
+    }
+
+    /** Evicts a cache that no annotation names. */
+    record Evictions(CacheManager caches) {}
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableCaching
+    @EnableAutoConfiguration(
+            excludeName = {
+                "org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration",
+                "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration"
+            })
+    static class Beans extends AbstractJdbcConfiguration {
+        @Override
+        protected List<String> getMappingBasePackages() {
+            return List.of();
+        }
+
+        @Bean
+        HikariDataSource dataSource(Environment environment) {
+            HikariDataSource pool = new HikariDataSource();
+            pool.setJdbcUrl(environment.getRequiredProperty("url"));
+            return pool;
+        }
+
+        @Bean
+        JdbcTemplate sql(DataSource pool) {
+            return new JdbcTemplate(pool);
+        }
+
+        @Bean
+        NamedParameterJdbcTemplate namedSql(DataSource pool) {
+            return new NamedParameterJdbcTemplate(pool);
+        }
+
+        @Bean
+        JdbcTransactionManager transactionManager(DataSource pool) {
+            return new JdbcTransactionManager(pool);
+        }
+
+        @Bean
+        SqlSessionFactoryBean myBatis(DataSource pool) {
+            SqlSessionFactoryBean factory = new SqlSessionFactoryBean();
+            factory.setDataSource(pool);
+            return factory;
+        }
+
+        @Bean
+        @Primary
+        CacheManager first() {
+            return new ConcurrentMapCacheManager();
+        }
+
+        @Bean
+        CacheManager second() {
+            return new ConcurrentMapCacheManager();
+        }
+    }
+
+    private static ConfigurableApplicationContext start(String url, Class<?>... more) {
+        return new SpringApplicationBuilder(Beans.class, Shelf.class, Sales.class)
+                .sources(more)
+                .web(WebApplicationType.NONE)
+                .properties(
+                        "url=" + url,
+                        "spring.main.banner-mode=off",
+                        "reactive-lock.defaults.lease-time=10m",
+                        "reactive-lock.defaults.wait-time=2m",
+                        "reactive-lock.jdbc.reply-timeout=2m")
+                .run();
+    }
+
+    @BeforeAll
+    void start() {
+        context = start(EntityFlowsTest.newSchema());
+        sql = context.getBean(JdbcTemplate.class);
+        shelf = context.getBean(Shelf.class);
+        sales = context.getBean(Sales.class);
+        sql.execute("CREATE TABLE item (sku text PRIMARY KEY, sold int NOT NULL)");
+    }
+
+    @AfterAll
+    void stop() {
+        context.close();
+    }
+
+    @BeforeEach
+    void insertItem() {
+        sku = UUID.randomUUID().toString();
+        sql.update("INSERT INTO item VALUES (?, 0)", sku);
+    }
+
+    /** Caches the row, and then changes it as another instance would. */
+    private IntSupplier outdated(ToIntFunction<String> finder) {
+        assertThat(finder.applyAsInt(sku)).isZero();
+        sql.update("UPDATE item SET sold = 1 WHERE sku = ?", sku);
+        return () -> finder.applyAsInt(sku);
+    }
+
+    private void assertOnlyFencedHoldersMiss(IntSupplier read) {
+        BlockingLockClient locks = context.getBean(BlockingLockClient.class);
+
+        assertThat(sales.locked(sku, read)).isOne();
+        assertThat(locks.<Integer, RuntimeException>withLock(LockRequest.of(sku), lease -> read.getAsInt()))
+                .isOne();
+        assertThat(sales.unfenced(sku, read)).isZero();
+        assertThat(read.getAsInt()).isZero();
+    }
+
+    @Test
+    void aHolderMissesACacheThatIsUpdated() {
+        assertOnlyFencedHoldersMiss(outdated(shelf::sold));
+    }
+
+    @Test
+    void aHolderMissesASynchronizedCacheOfAnotherManager() {
+        assertOnlyFencedHoldersMiss(outdated(shelf::soldInSync));
+    }
+
+    @Test
+    void aHolderMissesAMapperCache() {
+        SqlSessionFactory factory = context.getBean(SqlSessionFactory.class);
+        factory.getConfiguration().addMapper(Items.class);
+
+        assertOnlyFencedHoldersMiss(outdated(new SqlSessionTemplate(factory).getMapper(Items.class)::sold));
+    }
+
+    @Test
+    void aHolderHitsACacheOfConstantData() {
+        assertThat(sales.locked(sku, outdated(shelf::constant))).isZero();
+    }
+
+    @Test
+    void noCacheIsConstantIfTheApplicationUsesItsManager() {
+        try (var other = start(context.getEnvironment().getRequiredProperty("url"), Evictions.class)) {
+            IntSupplier read = outdated(other.getBean(Shelf.class)::constant);
+
+            assertThat(other.getBean(Sales.class).locked(sku, read)).isOne();
+        }
+    }
+
+    @Test
+    void theLockedMethodItselfHitsUnlessAnotherHolderCallsIt() {
+        IntSupplier read = outdated(shelf::locked);
+
+        assertThat(read.getAsInt()).isZero();
+        assertThat(sales.locked("other" + sku, read)).isOne();
+    }
+
+    @Test
+    void theValueOfASuccessfulHolderStays() {
+        sales.locked(sku, () -> shelf.store(sku, 5));
+        sql.update("UPDATE item SET sold = 6 WHERE sku = ?", sku);
+
+        assertThat(shelf.sold(sku)).isEqualTo(5);
+    }
+
+    @Test
+    void theValuesOfARolledBackTransactionAreEvicted() {
+        TransactionTemplate transactions = new TransactionTemplate(context.getBean(JdbcTransactionManager.class));
+
+        sales.locked(sku, () -> {
+            transactions.executeWithoutResult(transaction -> {
+                shelf.store(sku, 5);
+                assertThat(shelf.constant(sku)).isEqualTo(5);
+                transaction.setRollbackOnly();
+            });
+            return 0;
+        });
+
+        assertThat(shelf.sold(sku)).isZero();
+        assertThat(shelf.constant(sku)).isZero();
+    }
+
+    @Test
+    void theValueOfAFailedCallIsEvicted() {
+        assertThatThrownBy(() -> sales.locked(sku, () -> {
+                    shelf.store(sku, 5);
+                    throw new ArithmeticException();
+                }))
+                .isInstanceOf(ArithmeticException.class);
+        sql.update("UPDATE item SET sold = 6 WHERE sku = ?", sku);
+
+        assertThat(shelf.sold(sku)).isEqualTo(6);
+    }
+
+    @Test
+    void savesAnArgumentOnlyIfItsRowIsUnchanged() {
+        JdbcAggregateOperations items = context.getBean(JdbcAggregateOperations.class);
+        Item first = items.findAllById(List.of(sku), Item.class).get(0);
+        Item second = items.findAllById(List.of(sku), Item.class).get(0);
+
+        sales.sell(first, items);
+
+        assertThatThrownBy(() -> sales.sell(second, items))
+                .hasStackTraceContaining(OptimisticLockingFailureException.class.getName())
+                .hasStackTraceContaining("'sold' has another value in the database; pass the ID");
+        assertThat(shelf.read(sku)).isOne();
+
+        sales.sell(new Item(sku, 7), items);
+        assertThat(shelf.read(sku)).as("a request body overwrites the row").isEqualTo(8);
+    }
+}

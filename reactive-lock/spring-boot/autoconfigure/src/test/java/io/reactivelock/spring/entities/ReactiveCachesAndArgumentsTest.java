@@ -1,0 +1,252 @@
+package io.reactivelock.spring.entities;
+
+import static io.reactivelock.Waiting.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.reactivelock.spring.Locked;
+import io.reactivelock.testservers.PostgresServer;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.springframework.boot.WebApplicationType;
+import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
+import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CachePut;
+import org.springframework.cache.annotation.Cacheable;
+import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Configuration;
+import org.springframework.data.annotation.Id;
+import org.springframework.data.r2dbc.core.R2dbcEntityOperations;
+import org.springframework.data.relational.core.mapping.Table;
+import org.springframework.data.relational.core.query.Criteria;
+import org.springframework.data.relational.core.query.Query;
+import org.springframework.test.web.reactive.server.WebTestClient;
+import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.web.reactive.function.server.RouterFunction;
+import org.springframework.web.reactive.function.server.RouterFunctions;
+import org.springframework.web.reactive.function.server.ServerResponse;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/** Neither a cache nor an argument of Spring Data R2DBC gives a reactive holder an outdated row to save. */
+@Tag("long")
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Execution(ExecutionMode.SAME_THREAD)
+class ReactiveCachesAndArgumentsTest {
+    private ConfigurableApplicationContext context;
+    private R2dbcEntityOperations items;
+    private Shelf shelf;
+    private Sales sales;
+    private String sku;
+
+    @Table("cached_item")
+    record Item(@Id String sku, int sold) {}
+
+    static class Shelf {
+        private final R2dbcEntityOperations items;
+        private final AtomicInteger stores = new AtomicInteger();
+
+        Shelf(R2dbcEntityOperations items) {
+            this.items = items;
+        }
+
+        public Mono<Item> find(String sku) {
+            return items.selectOne(Query.query(Criteria.where("sku").is(sku)), Item.class);
+        }
+
+        @Cacheable("sold")
+        public Mono<Integer> sold(String sku) {
+            return find(sku).map(Item::sold);
+        }
+
+        @Cacheable(cacheNames = "sold", key = "'all' + #p0")
+        public Flux<Integer> allSold(String sku) {
+            return find(sku).map(Item::sold).flux();
+        }
+
+        @Cacheable("constant")
+        public Mono<Integer> constant(String sku) {
+            return find(sku).map(Item::sold);
+        }
+
+        @Locked("item:#{#sku}")
+        @Cacheable("sold")
+        public Mono<Integer> locked(String sku) {
+            return find(sku).map(Item::sold);
+        }
+
+        @CachePut(cacheNames = "sold", key = "#p0")
+        public Mono<Integer> store(String sku, int sold) {
+            stores.incrementAndGet();
+            return items.update(new Item(sku, sold)).map(Item::sold);
+        }
+
+        public int stores() {
+            return stores.get();
+        }
+    }
+
+    static class Sales {
+        @Locked("item:#{#sku}")
+        public Mono<Integer> locked(String sku, Mono<Integer> work) {
+            return work;
+        }
+
+        @Locked("item:#{#item.sku}")
+        public Mono<Item> sell(Item item, R2dbcEntityOperations items) {
+            return items.update(new Item(item.sku(), item.sold() + 1));
+        }
+    }
+
+    @Configuration(proxyBeanMethods = false)
+    @EnableCaching
+    @EnableAutoConfiguration(
+            excludeName = "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration")
+    static class Beans {
+        @Bean
+        CacheManager caches() {
+            return new ConcurrentMapCacheManager();
+        }
+
+        /** Reads the item twice, and sells both copies. */
+        @Bean
+        RouterFunction<ServerResponse> routes(Shelf shelf, Sales sales, R2dbcEntityOperations items) {
+            return RouterFunctions.route()
+                    .POST(
+                            "/{sku}",
+                            request -> shelf.find(request.pathVariable("sku"))
+                                    .repeat(1)
+                                    .collectList()
+                                    .flatMapIterable(copies -> copies)
+                                    .concatMap(item -> sales.sell(item, items))
+                                    .then(ServerResponse.ok().build()))
+                    .build();
+        }
+    }
+
+    @BeforeAll
+    void start() {
+        context = new SpringApplicationBuilder(Beans.class, Shelf.class, Sales.class)
+                .web(WebApplicationType.REACTIVE)
+                .properties(
+                        "server.address=127.0.0.1",
+                        "server.port=0",
+                        "server.shutdown=immediate",
+                        "spring.r2dbc.url=" + PostgresServer.shared().r2dbcUrl(),
+                        "spring.main.banner-mode=off",
+                        "reactive-lock.store=memory",
+                        "reactive-lock.defaults.lease-time=10m",
+                        "reactive-lock.defaults.wait-time=2m")
+                .run();
+        items = context.getBean(R2dbcEntityOperations.class);
+        shelf = context.getBean(Shelf.class);
+        sales = context.getBean(Sales.class);
+        items.getDatabaseClient()
+                .sql("CREATE TABLE IF NOT EXISTS cached_item (sku text PRIMARY KEY, sold int NOT NULL)")
+                .then()
+                .block(PATIENCE);
+    }
+
+    @AfterAll
+    void stop() {
+        context.close();
+    }
+
+    @BeforeEach
+    void insertItem() {
+        sku = UUID.randomUUID().toString();
+        items.insert(new Item(sku, 0)).block(PATIENCE);
+    }
+
+    /** Caches the row, and then changes it as another instance would. */
+    private Mono<Integer> outdated(Function<String, Mono<Integer>> finder) {
+        assertThat(finder.apply(sku).block(PATIENCE)).isZero();
+        items.update(new Item(sku, 1)).block(PATIENCE);
+        return finder.apply(sku);
+    }
+
+    private void assertOnlyHoldersMiss(Mono<Integer> read) {
+        assertThat(sales.locked(sku, read).block(PATIENCE)).isOne();
+        assertThat(read.block(PATIENCE)).isZero();
+    }
+
+    @Test
+    void aHolderMissesACacheThatIsUpdated() {
+        assertOnlyHoldersMiss(outdated(shelf::sold));
+    }
+
+    @Test
+    void aHolderMissesTheCacheOfAFlux() {
+        assertOnlyHoldersMiss(outdated(id -> shelf.allSold(id).single()));
+    }
+
+    @Test
+    void aHolderHitsACacheOfConstantData() {
+        assertThat(sales.locked(sku, outdated(shelf::constant)).block(PATIENCE)).isZero();
+    }
+
+    @Test
+    void theLockedMethodItselfHits() {
+        assertThat(outdated(shelf::locked).block(PATIENCE)).isZero();
+    }
+
+    @Test
+    void aSuccessfulHolderCallsTheMethodOnceAndItsValueStays() {
+        int before = shelf.stores();
+
+        sales.locked(sku, shelf.store(sku, 5)).block(PATIENCE);
+        items.update(new Item(sku, 6)).block(PATIENCE);
+
+        assertThat(shelf.stores()).isEqualTo(before + 1);
+        assertThat(shelf.sold(sku).block(PATIENCE)).isEqualTo(5);
+    }
+
+    @Test
+    void theValueOfARolledBackTransactionIsEvicted() {
+        Flux<Integer> rolledBack = context.getBean(TransactionalOperator.class)
+                .execute(transaction -> shelf.store(sku, 5).doOnNext(sold -> transaction.setRollbackOnly()));
+
+        sales.locked(sku, rolledBack.single()).block(PATIENCE);
+
+        assertThat(shelf.sold(sku).block(PATIENCE)).isZero();
+    }
+
+    @Test
+    void theValueOfAFailedCallIsEvicted() {
+        Mono<Integer> failing = shelf.store(sku, 5).then(Mono.error(new ArithmeticException()));
+
+        sales.locked(sku, failing).onErrorComplete(ArithmeticException.class).block(PATIENCE);
+        items.update(new Item(sku, 6)).block(PATIENCE);
+
+        assertThat(shelf.sold(sku).block(PATIENCE)).isEqualTo(6);
+    }
+
+    @Test
+    void answersTheSaveOfAnOutdatedArgumentWith409() {
+        WebTestClient.bindToApplicationContext(context)
+                .configureClient()
+                .responseTimeout(PATIENCE)
+                .build()
+                .post()
+                .uri("/" + sku)
+                .exchange()
+                .expectStatus()
+                .isEqualTo(409)
+                .expectBody(String.class)
+                .value(body -> assertThat(body).contains("pass the ID, and load inside the lock"));
+
+        assertThat(shelf.find(sku).map(Item::sold).block(PATIENCE)).isOne();
+    }
+}
