@@ -19,6 +19,7 @@ import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.reactive.TransactionalOperator;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.SignalType;
 
 /**
  * Interceptor that fences the write methods of a repository. It checks the tokens and then writes, in the current
@@ -115,8 +116,14 @@ final class FencedInterceptor implements MethodInterceptor {
             return Mono.defer(() -> {
                 Withdrawal withdrawal = new Withdrawal(); // a call that still waits for its connection leaves the queue
                 Mono<ReactiveTransaction> begin = manager.getReactiveTransaction(definition);
+                // The withdrawal fails the request, so it must follow the cancellation, or the caller would get that
+                // error.
                 return Uncancelled.orUndo(begin.contextWrite(withdrawal::putInto), manager::rollback)
-                        .doOnCancel(withdrawal::send);
+                        .doFinally(signal -> {
+                            if (signal == SignalType.CANCEL) {
+                                withdrawal.send();
+                            }
+                        });
             });
         }
 
