@@ -34,6 +34,8 @@ public abstract class FrameworkContract {
     /** Lets a call fail while the database is down, instead of waiting for its return. */
     private static final String SHORT_POOL_TIMEOUT = "shop.pool-timeout=5s";
 
+    private static final String NO_DDL = "reactive-lock.initialize-schema=never";
+
     private final List<Application> applications = new ArrayList<>();
     private final Servers servers = new Servers();
 
@@ -55,7 +57,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.STARTUP)
     void startsWithoutTheDatabaseAndFencesOnceItReturns() throws SQLException {
-        servers.createGuardSchema();
         disconnect(servers.database);
         Application shop = running(SHORT_POOL_TIMEOUT, "reactive-lock.defaults.wait-time=10s");
         fails(shop.sell());
@@ -68,7 +69,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.STARTUP)
     void startsWithoutTheStoreAndLocksOnceItReturns() {
-        servers.createGuardSchema();
         disconnect(servers.store);
         Application shop = running("reactive-lock.defaults.wait-time=1s");
         assertThat(shop.log()).containsPattern("(?i)lock (store|backend)");
@@ -83,7 +83,7 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.MISSING_SCHEMA)
     void reportsAMissingSchemaAtStartup() {
-        Application shop = start();
+        Application shop = start(NO_DDL);
 
         assertThat(shop.isRunning()).isFalse();
         assertThat(shop.log()).contains("reactive-lock.initialize-schema");
@@ -91,12 +91,12 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.FENCING_REQUIRED)
     void neverWritesUnfencedWhileTheSchemaIsMissing() throws SQLException {
-        Application early = start("shop.sell-at-startup=true");
+        Application early = start(NO_DDL, "shop.sell-at-startup=true");
         assertThat(early.isRunning()).isFalse();
         assertThat(early.log()).containsIgnoringCase("schema");
 
         disconnect(servers.database);
-        Application late = running(SHORT_POOL_TIMEOUT);
+        Application late = running(NO_DDL, SHORT_POOL_TIMEOUT);
         servers.database.heal();
         eventually(() -> assertThat(getStackTrace(fails(late.sell())) + late.log())
                 .containsAnyOf("createSchema()", "is not fenced"));
@@ -109,7 +109,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.INVALID_LEASE_TIME)
     void reportsALeaseTimeThatTheStoreRejectsAtStartup() {
-        servers.createGuardSchema();
 
         Application shop = start("reactive-lock.defaults.lease-time=48h");
 
@@ -119,7 +118,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.JOB_OUTAGE)
     void runsAJobOnceAfterAnOutageOfTheStore() {
-        servers.createGuardSchema();
         Application shop = running();
         disconnect(servers.store);
 
@@ -132,7 +130,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.JOB_OUTAGE)
     void runsAJobOnceAfterAnOutageOfTheDatabase() {
-        servers.createGuardSchema();
         // A blocking job waits for at most half of this time.
         Application shop = running(SHORT_POOL_TIMEOUT, "reactive-lock.defaults.max-hold=3m");
         disconnect(servers.database);
@@ -146,7 +143,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.SCHEDULE_OFF)
     void runsEveryDirectCallOfAJobWhoseScheduleIsOff() {
-        servers.createGuardSchema();
         for (String optOut : scheduleOptOuts()) {
             Application shop = running(optOut);
             int before = sold();
@@ -160,7 +156,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.READINESS)
     void reportsAnOutageOfTheStoreUnlessThatCheckIsOff(TestInfo test) {
-        servers.createGuardSchema();
         Application shop = running();
         Application optedOut = running("management.health.reactive-lock.enabled=false");
         eventually(() -> assertThat(shop.isHealthy() && shop.isReady()).isTrue());
@@ -176,7 +171,6 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.CACHED_ENTITY)
     void losesNoUpdateToTheEntityCachesOfTwoInstances(TestInfo test) {
-        servers.createGuardSchema();
 
         assertThat(storedOfTenSales()).isEqualTo(10);
         assertThat(storedOfTenSales("reactive-lock.hibernate.bypass-cache=false") == 10)
@@ -228,7 +222,7 @@ public abstract class FrameworkContract {
 
     private Application start(String... settings) {
         Map<String, String> properties = new HashMap<>(servers.properties());
-        properties.put("reactive-lock.initialize-schema", "never");
+
         properties.put("shop.cron", "0 0 0 29 2 ?");
         properties.put("shop.pool-timeout", "2m");
         properties.put("reactive-lock.defaults.wait-time", "2m");

@@ -188,7 +188,7 @@ class FenceCleanupTest {
                                 "reactive-lock.fencing.cleanup-age=30")
                         .close())
                 .hasStackTraceContaining("reactive-lock.fencing.cleanup-age")
-                .hasStackTraceContaining("must be 1 minute to");
+                .hasStackTraceContaining("has no unit");
     }
 
     private static Site withThreeOldFences() {
