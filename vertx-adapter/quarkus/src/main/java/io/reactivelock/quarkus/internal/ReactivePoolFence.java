@@ -16,7 +16,6 @@ import java.lang.reflect.Method;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,9 +24,6 @@ import org.jspecify.annotations.Nullable;
  * writes. Elsewhere, calls pass unchanged.
  */
 final class ReactivePoolFence implements InvocationHandler {
-    private static final Pattern WRITING_CTE =
-            Pattern.compile("(?i)[()]\\s*+(?:(?:insert|merge)\\s++into|delete\\s++from|update\\s++[^()]+?\\sset)\\b");
-
     private final Datasource<Pool> datasource;
     private final Pool pool;
 
@@ -118,9 +114,7 @@ final class ReactivePoolFence implements InvocationHandler {
     }
 
     private void requireRead(String sql) {
-        if (StatementText.startsWithWrite(sql)
-                || (StatementText.verb(sql).equals("with")
-                        && WRITING_CTE.matcher(sql).find())) {
+        if (StatementText.hasWrite(sql)) {
             throw new FencingGuardException(
                     FencingGuardException.Kind.PERMANENT,
                     datasource.rejection("a Uni has one guarded transaction, which is in another datasource"),
