@@ -83,7 +83,7 @@ class MigrationsTest {
     @Test
     @Order(1)
     void onlyMigrationsAndHoldersWriteToAnEnforcedTable() throws SQLException {
-        assertThatThrownBy(() -> Applications.query(pool, SELL)).hasMessageContaining("enforced");
+        assertThatThrownBy(() -> Applications.query(pool, SELL)).hasMessageContaining("did not pass the guard");
         assertThat(sales.sell()).isEqualTo("111");
         assertThat(Applications.query(
                         pool, "SELECT count(*) FROM pg_stat_activity WHERE application_name LIKE '%migration'"))
@@ -99,6 +99,6 @@ class MigrationsTest {
         }
 
         assertThat(sales.sell()).isEqualTo("1");
-        assertThatThrownBy(() -> Applications.query(pool, SELL)).hasMessageContaining("enforced");
+        assertThatThrownBy(() -> Applications.query(pool, SELL)).hasMessageContaining("did not pass the guard");
     }
 }
