@@ -53,8 +53,10 @@ import reactor.test.publisher.TestPublisher.Violation;
 @Tag("full")
 class SharedPoolTest extends VirtualTimeFixture {
     /** A reply timeout that starts just after the clock has jumped still elapses within a test's wait. */
-    private static final FencingGuardOptions OPTIONS =
-            Patience.OPTIONS.lockTimeout(Patience.LIMIT.dividedBy(4)).replyTimeout(Patience.LIMIT.dividedBy(2));
+    private static final FencingGuardOptions OPTIONS = Patience.OPTIONS
+            .cleanupAge(Duration.ZERO)
+            .lockTimeout(Patience.LIMIT.dividedBy(4))
+            .replyTimeout(Patience.LIMIT.dividedBy(2));
 
     private static final String WARNING = "a connection with an open transaction";
     private static final String BLOCKED_WRITE = "UPDATE contended SET n = 2";
