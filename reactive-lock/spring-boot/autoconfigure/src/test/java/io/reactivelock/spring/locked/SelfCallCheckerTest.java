@@ -122,6 +122,13 @@ class SelfCallCheckerTest {
         }
     }
 
+    static class CallsWithoutFencing extends Shop {
+        @Locked(name = "item:#{#sku}", fenced = Locked.Fencing.FALSE)
+        public void caller(String sku) {
+            sell(sku, 1);
+        }
+    }
+
     static class CallsForAnotherKey extends Shop {
         @Locked("item:#{#from}")
         public void caller(String from, String to) {
@@ -151,6 +158,7 @@ class SelfCallCheckerTest {
                 CallsInADefaultMethod.class,
                 CallsInAPrivateCallback.class,
                 CallsUnderAnotherLock.class,
+                CallsWithoutFencing.class,
                 CallsForAnotherKey.class,
                 CallsALeadersMethod.class
             })
