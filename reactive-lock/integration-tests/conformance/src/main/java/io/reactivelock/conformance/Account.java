@@ -10,6 +10,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /** A row and the lock of the same name, with the steps that change it and the other holders that compete for it. */
 final class Account {
@@ -29,10 +30,14 @@ final class Account {
     private final AtomicLong seen = new AtomicLong();
 
     Account(Fixture fixture, String prefix) {
+        this(fixture, prefix, LockRequest::of);
+    }
+
+    private Account(Fixture fixture, String prefix, Function<String, LockRequest> request) {
         this.fixture = fixture;
         this.bank = fixture.bank;
         this.name = prefix + UUID.randomUUID();
-        this.predecessor = grantAbove(LockRequest.of(name), FIRST_TOKEN.addAndGet(1_000_000));
+        this.predecessor = grantAbove(request.apply(name), FIRST_TOKEN.addAndGet(1_000_000));
         this.successor = new FencingToken(predecessor.value() + 10_000, new Holder(1, 1));
         bank.execute("INSERT INTO account VALUES ('" + name + "', 0)");
     }
@@ -55,10 +60,9 @@ final class Account {
         return this;
     }
 
-    /** Prepares the name for permits, whose tokens the store counts separately. */
-    Account shared() {
-        grantAbove(LockRequest.of(name).permits(1, 1), predecessor.value());
-        return this;
+    /** Returns an account for permits, which cannot share their name with a lock. */
+    static Account shared(Fixture fixture) {
+        return new Account(fixture, "account:", name -> LockRequest.of(name).permits(1, 1));
     }
 
     Step read() {

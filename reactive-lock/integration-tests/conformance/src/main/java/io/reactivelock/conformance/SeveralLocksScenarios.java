@@ -96,7 +96,7 @@ public interface SeveralLocksScenarios {
     /** Each holder writes directly under its permit, and then under a lock of its own. The earliest writes first. */
     @Scenario(Guarantee.SHARED_LEASE)
     default void laterPermitMakesNoWriteStale() { // E23
-        Account shared = scene().newAccount().shared();
+        Account shared = Account.shared(scene().fixture);
         List<Runnable> writes = new ArrayList<>();
         for (Account own : scene().knownAndNewAccount()) {
             Pause pause = scene().pause();
@@ -115,7 +115,7 @@ public interface SeveralLocksScenarios {
 
     @Scenario(Guarantee.SHARED_LEASE)
     default void lockUnderAPermitIsStillChecked() throws SQLException { // E1
-        Account shared = scene().newAccount().shared();
+        Account shared = Account.shared(scene().fixture);
         Account own = scene().knownAccount();
 
         new Takeover(scene(), own).assertNoLoss(work -> Write.of(Mode.PERMIT, shared, call(locked(own, work))));
