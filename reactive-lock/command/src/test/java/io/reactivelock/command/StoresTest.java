@@ -171,7 +171,7 @@ class StoresTest {
         OpenStore<FencingGuard> guard = Drivers.guard(Address.parse(url, "the test"));
         FencingToken token = guard.value().highestToken(scene.name).block(PATIENCE);
         assertThat(scene.lines("token")).containsExactly(Long.toString(token.value()));
-        Call revoke = Call.main(variables, List.of("revoke", "--yes", "--reason", "a test", scene.name));
+        Call revoke = Call.main(variables, List.of("revoke", "--yes", "--now", "--reason", "a test", scene.name));
         assertThat(revoke.code()).as(revoke.err()).isZero();
 
         assertThatThrownBy(() -> guard.value().advance(scene.name, token).block(PATIENCE))
@@ -238,7 +238,7 @@ class StoresTest {
             String script = "sh fees; echo $? >>codes; " + OBEDIENT + "; sh fees; echo $? >>codes";
             Started job = rlock(variables, scene.run(script, "--lease", "1h"));
             scene.awaitStart();
-            Call revoke = Call.main(variables, List.of("revoke", "--yes", "--reason", "a test", scene.name));
+            Call revoke = Call.main(variables, List.of("revoke", "--yes", "--now", "--reason", "a test", scene.name));
             assertThat(revoke.code()).as(revoke.err()).isZero();
             scene.stop();
 
