@@ -20,9 +20,12 @@ import reactor.core.publisher.Mono;
  * maxmemory-policy      | scripts
  * ----------------------+---------------------------------------------------------------------------
  * noeviction            | the plain ones
- * volatile-*, or hidden | those with {@code copies.lua}
+ * volatile-*            | those with {@code copies.lua}; without SCAN, each call asks again, and fails
+ * hidden                | those with {@code copies.lua}; without SCAN, the plain ones
  * any other             | the plain ones if maxmemory is 0; otherwise each call asks again, and fails
  * </pre>
+ *
+ * <p>Without SCAN, {@link CopySweep} cannot work, and the copies would fill the server.
  */
 final class EvictionPolicy implements RedisConnectionStateListener {
     private static final Pattern POLICY = Pattern.compile("\\bmaxmemory_policy:(\\S+)");
@@ -96,25 +99,35 @@ final class EvictionPolicy implements RedisConnectionStateListener {
     private void ask(StatefulConnection<String, String> connection) {
         lastQuery = RedisScript.send(
                         connection, MasterRead.INFO, () -> RedisScript.args().add("memory"))
-                .timeout(REPLY_TIMEOUT)
                 .defaultIfEmpty("")
                 .onErrorReturn(RedisErrors::isForbidden, "")
-                .doOnNext(this::learn)
+                .flatMap(info -> learn(connection, info))
+                .timeout(REPLY_TIMEOUT)
+                .doOnNext(learned -> evicts = learned)
                 .then()
                 .toFuture();
     }
 
-    /** Applies a reply to {@code INFO memory}. Throws if the server may evict any key. */
-    private void learn(String info) {
+    /** Interprets a reply to {@code INFO memory}. Fails if no script can keep the locks safe. */
+    private Mono<Evicts> learn(StatefulConnection<String, String> connection, String info) {
         Matcher reported = POLICY.matcher(info);
-        String policy = reported.find() ? reported.group(1) : null;
-        if (policy == null || policy.startsWith("volatile-")) {
-            evicts = Evicts.EXPIRING_KEYS;
-        } else if (policy.equals("noeviction") || NO_LIMIT.matcher(info).find()) {
-            evicts = Evicts.NO_KEYS;
-        } else {
-            evicts = Evicts.UNKNOWN_KEYS;
-            throw new RedisCommandExecutionException("EVICTION maxmemory-policy is " + policy);
+        if (!reported.find()) {
+            return KeyScan.isAllowed(connection).map(canSweep -> canSweep ? Evicts.EXPIRING_KEYS : Evicts.NO_KEYS);
         }
+        String policy = reported.group(1);
+        boolean evictsNothing =
+                policy.equals("noeviction") || NO_LIMIT.matcher(info).find();
+        Mono<Evicts> withoutCopies = evictsNothing ? Mono.just(Evicts.NO_KEYS) : refuse(policy);
+        return policy.startsWith("volatile-")
+                ? KeyScan.isAllowed(connection)
+                        .flatMap(canSweep -> canSweep ? Mono.just(Evicts.EXPIRING_KEYS) : withoutCopies)
+                : withoutCopies;
+    }
+
+    private Mono<Evicts> refuse(String policy) {
+        return Mono.error(() -> {
+            evicts = Evicts.UNKNOWN_KEYS;
+            return new RedisCommandExecutionException("EVICTION maxmemory-policy is " + policy);
+        });
     }
 }

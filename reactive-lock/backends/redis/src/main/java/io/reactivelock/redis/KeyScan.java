@@ -52,6 +52,13 @@ final class KeyScan {
         this.patterns = patterns;
     }
 
+    /** Emits whether the server offers SCAN to this user. */
+    static Mono<Boolean> isAllowed(StatefulConnection<String, String> connection) {
+        return Mono.fromFuture(() -> send(connection, START, ScriptKeys.COPY))
+                .thenReturn(true)
+                .onErrorReturn(RedisErrors::isForbidden, false);
+    }
+
     Position position(@Nullable String cursor) {
         if (cursor == null) {
             return new Position(0, 0, START);

@@ -41,12 +41,14 @@ final class RedisDirectory implements LockDirectory, LockListing {
     private final RedisConnections connections;
     private final CommandBatcher batcher;
     private final KeyScan scan;
+    private final KeyScan scanWithCopies;
 
     private RedisDirectory(RedisConnections connections, ScriptKeys keys, RedisScript script) {
         this.connections = connections;
         this.batcher = new CommandBatcher(
                 connections.commands, connections.commandsMaster, connections.eviction, keys, script);
-        this.scan = new KeyScan(keys.patterns());
+        this.scan = new KeyScan(keys.patterns(false));
+        this.scanWithCopies = new KeyScan(keys.patterns(true));
     }
 
     static RedisDirectory ofLocks(RedisConnections connections, ScriptKeys keys, @Nullable String legacyPrefix) {
@@ -84,12 +86,22 @@ final class RedisDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         Objects.requireNonNull(prefix, "prefix");
         KeyScan.Position from = scan.position(cursor);
-        return onMaster(RedisErrors.NO_LOCK, (connection, info) -> scan.step(connection, serverId(info), prefix, from))
+        return onMaster(
+                        RedisErrors.NO_LOCK,
+                        (connection, info) -> chooseScan(connection)
+                                .flatMap(chosen -> chosen.step(connection, serverId(info), prefix, from)))
                 .flatMap(step -> Flux.fromIterable(step.names())
                         .flatMap(name -> read(LIST, name), READS_IN_FLIGHT)
                         .collectList()
                         .map(locks -> new ListedPage(locks, step.next())))
                 .onErrorStop(); // G11
+    }
+
+    /** An evicted lock has only its copy. */
+    private Mono<KeyScan> chooseScan(StatefulConnection<String, String> connection) {
+        EvictionPolicy eviction = connections.eviction;
+        return eviction.check(connections.commands, connection)
+                .then(Mono.fromSupplier(() -> eviction.needsCopies() ? scanWithCopies : scan));
     }
 
     @Override

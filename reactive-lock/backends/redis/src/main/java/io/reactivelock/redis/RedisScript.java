@@ -56,7 +56,7 @@ final class RedisScript {
     RedisScript withCopies() {
         RedisScript wrapped = withCopies;
         if (wrapped == null) {
-            String run = "local function run(KEYS, ARGV)\n" + new String(text, UTF_8) + "\nend\n";
+            String run = "local function run(KEYS, ARGV, redis)\n" + new String(text, UTF_8) + "\nend\n";
             wrapped = new RedisScript(ScriptFormat.bytes(run + COPIES), true);
             withCopies = wrapped;
         }

@@ -30,9 +30,12 @@ import io.reactivelock.testkit.PermitHandOffContract;
 import io.reactivelock.testkit.PermitLocks;
 import io.reactivelock.testkit.WaitQueueContract;
 import io.reactivelock.testservers.RedisServer;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -203,6 +206,56 @@ class RedisEvictionTest {
 
         assertThat(get(blind.tryAcquire(command("a", holder())))).isInstanceOf(AttemptResult.Busy.class);
         blind.close().block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("D5: a user without INFO and SCAN leaves no copies, which it could not delete")
+    void keepsNoCopiesWithoutInfoAndScan() throws IOException {
+        fixture.redis().configSet("maxmemory-policy", "noeviction");
+        LockBackend user = backendOf(RedisAclTest.rules().filter(rule -> !rule.matches("\\+(info|scan)")));
+
+        token(get(user.tryAcquire(command("a", first))));
+        get(user.notes().orElseThrow().write("a", 1, "text", LEASE));
+
+        assertThat(fixture.redis().keys("*")).containsExactlyInAnyOrder("lock:{a}", "lock:{a}:note");
+        user.close().block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("D5: a user without SCAN is refused on a server that is known to evict")
+    void refusesAUserWithoutScan() throws IOException {
+        fixture.redis().configSet("maxmemory", "1gb");
+        LockBackend user = backendOf(RedisAclTest.rules().filter(rule -> !rule.equals("+scan")));
+
+        assertThatThrownBy(() -> get(user.tryAcquire(command("a", first))))
+                .isInstanceOf(LockBackendException.class)
+                .hasMessageContainingAll(POLICY, "+scan");
+        user.close().block(PATIENCE);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"locks", "permits"})
+    @DisplayName("D5, O1: the documented viewer, who cannot write, can list and inspect an evicted lease and its note")
+    void showsAnEvictedLeaseToAViewer(String kind) throws IOException {
+        UnaryOperator<LockBackend> ofKind =
+                locks -> kind.equals("permits") ? locks.permits().orElseThrow() : locks;
+        LockBackend owner = RedisLockBackend.create(server.uri());
+        LockBackend viewer = backendOf(RedisAclTest.documented("(?s).*ACL SETUSER viewer ([^`]+)```.*"));
+        long token = token(get(ofKind.apply(owner).tryAcquire(command("a", first))));
+        get(owner.notes().orElseThrow().write("a", token, "text", LEASE));
+
+        evict();
+
+        assertThat(DirectoryCalls.pass(ofKind.apply(viewer), "")).containsExactly("a");
+        assertThat(hold(ofKind.apply(viewer).directory().orElseThrow(), "a").token())
+                .isEqualTo(token);
+        assertThat(get(viewer.notes().orElseThrow().read("a")).text()).isEqualTo("text");
+        owner.close().then(viewer.close()).block(PATIENCE);
+    }
+
+    private LockBackend backendOf(Stream<String> rules) {
+        RedisAclTest.permit(fixture.redis(), rules.toList());
+        return RedisLockBackend.create("redis://locks:secret@" + server.host() + ":" + server.port());
     }
 
     @Test
