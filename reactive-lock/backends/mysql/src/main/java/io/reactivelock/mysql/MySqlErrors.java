@@ -107,7 +107,11 @@ final class MySqlErrors {
 
     private static String remedy(Throwable error) {
         if (MySqlFailure.isMissingObject(error)) {
-            return String.valueOf(error.getMessage()).contains("reactive_lock_note")
+            String message = String.valueOf(error.getMessage());
+            if (message.contains("reactive_lock_permit") || message.contains("reactive_lock_limit")) {
+                return "the tables or procedures for permits are missing; run createSchema() or reactive_lock_permits.sql";
+            }
+            return message.contains("reactive_lock_note")
                     ? "the table or procedures for notes are missing; run createSchema() or reactive_lock_notes.sql"
                     : "the lock tables or procedures are missing; run createSchema() or reactive_lock.sql";
         }

@@ -1,5 +1,6 @@
 package io.reactivelock.mysql;
 
+import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
 import static io.reactivelock.Waiting.PATIENCE;
@@ -10,9 +11,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.Holder;
+import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.Permits;
+import io.reactivelock.shared.internal.StartupChecks;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LockBackend;
@@ -41,6 +44,18 @@ class MySqlNotesAndPermitsStorageTest {
 
     private final LockNotes notes = fixture.backend.notes().orElseThrow();
     private final LockBackend permits = fixture.backend.permits().orElseThrow();
+
+    @Test
+    @DisplayName("a schema without this release's routine for permits is reported with its script, and upgraded")
+    void reportsAnOutdatedSchemaOfPermits() {
+        fixture.execute("DROP PROCEDURE reactive_lock_permit_acquire_2");
+        Mono<Void> probe = StartupChecks.probePermitSchema(fixture.backend);
+
+        assertFails(probe, Kind.PERMANENT, "reactive_lock_permits.sql");
+
+        fixture.backend.createSchema().then(probe).block(PATIENCE);
+        assertThat(names("reactive_lock_permit")).isEmpty();
+    }
 
     @Test
     @DisplayName("I1: a write deletes the expired notes among the next four names, and a cleanup deletes the rest")

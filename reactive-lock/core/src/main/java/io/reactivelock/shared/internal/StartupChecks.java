@@ -1,7 +1,9 @@
 package io.reactivelock.shared.internal;
 
 import io.reactivelock.Holder;
+import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.LockBackend;
+import java.time.Duration;
 import java.util.stream.Stream;
 import reactor.core.publisher.Mono;
 
@@ -12,6 +14,15 @@ public final class StartupChecks {
     /** Fails if a part of the lock schema is missing. It releases nothing, because no lease has this holder. */
     public static Mono<Void> probeLockSchema(LockBackend backend) {
         return backend.release("reactive-lock:schema", new Holder(0, 0)).then();
+    }
+
+    /** Fails if the schema lacks this release's routine that acquires permits. It takes one permit for a moment. */
+    public static Mono<Void> probePermitSchema(LockBackend backend) {
+        AcquireCommand probe =
+                new AcquireCommand("reactive-lock:permit-schema", new Holder(0, 0), Duration.ofSeconds(1), 0, 1);
+        return Mono.justOrEmpty(backend.permits())
+                .flatMap(permits -> permits.tryAcquire(probe).then(permits.release(probe.name(), probe.holder())))
+                .then();
     }
 
     /**

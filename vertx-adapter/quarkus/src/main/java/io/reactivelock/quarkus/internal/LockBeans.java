@@ -27,6 +27,7 @@ import java.util.stream.Stream;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
 
 /** The lock client and its parts. An application replaces any of these beans by producing its own. */
 @Singleton
@@ -49,7 +50,8 @@ class LockBeans {
         JdbcLockBackend jdbc =
                 JdbcLockBackend.create(defaultBean(pools, "reactive-lock.store=jdbc needs a default JDBC datasource"));
         schema = Mono.defer(() -> StartupChecks.probeLockSchema(jdbc))
-                .onErrorResume(LockBeans::isPermanent, missing -> createSchema(jdbc, settings, missing));
+                .onErrorResume(LockBeans::isPermanent, missing -> createSchema(jdbc, settings, missing))
+                .then(settings.initializesSchema ? upgradePermits(jdbc) : Mono.empty());
         return jdbc;
     }
 
@@ -66,6 +68,14 @@ class LockBeans {
                                 "The lock store cannot start: " + e.getMessage() + ". If its tables are missing or"
                                         + " outdated, run reactive_lock.sql as the owner of the schema",
                                 e));
+    }
+
+    /** Does not fail startup, because most applications take no permits. A request for them reports the same cause. */
+    private static Mono<Void> upgradePermits(JdbcLockBackend jdbc) {
+        return StartupChecks.probePermitSchema(jdbc)
+                .onErrorResume(LockBeans::isPermanent, outdated -> jdbc.createSchema())
+                .doOnError(e -> Loggers.getLogger(LockBeans.class).warn("Permits may not work: " + e.getMessage()))
+                .onErrorComplete();
     }
 
     private static boolean isPermanent(Throwable failure) {
