@@ -98,4 +98,9 @@ public abstract class DelegatingLockClient implements LockClient {
     public Mono<Void> close() {
         return locks.close();
     }
+
+    @Override
+    public Mono<Void> whenClosing() {
+        return locks.whenClosing();
+    }
 }

@@ -40,6 +40,7 @@ public final class DefaultLockClient implements LockClient {
     private final LeaseTimes leaseTimes;
     private final ScopedWork scopedWork;
     private final Reentries reentries = new Reentries();
+    private final Sinks.Empty<Void> closing = Sinks.empty();
     private final Sinks.Empty<Void> closed = Sinks.empty();
 
     public DefaultLockClient(LockBackend backend, LockClientOptions options) {
@@ -161,10 +162,16 @@ public final class DefaultLockClient implements LockClient {
         });
     }
 
+    @Override
+    public Mono<Void> whenClosing() {
+        return ForeignCode.guardSubscribers(closing.asMono(), "A subscriber of whenClosing() threw an exception");
+    }
+
     private void shutDown() {
         List<BackendSession> sessions =
                 permitSession == null ? List.of(lockSession) : List.of(lockSession, permitSession);
         sessions.forEach(session -> session.locks.refreshAll());
+        closing.tryEmitEmpty();
         Runnable unsubscribe = () -> sessions.forEach(session -> session.signals.close());
         afterUncancellableWork()
                 .then(stage(

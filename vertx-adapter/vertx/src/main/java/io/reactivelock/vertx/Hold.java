@@ -122,11 +122,19 @@ final class Hold<T> implements Closeable {
             }
             try {
                 Objects.requireNonNull(work.apply(granted), "the work returned no future")
+                        .andThen(ended -> releaseIfLost(granted.ofEngine()))
                         .onComplete(sink::success, sink::error);
             } catch (Throwable e) {
                 sink.error(e);
             }
         }));
+    }
+
+    /** After a loss, the call has already failed, and has left the lock in the store for the running work. (C13) */
+    private static void releaseIfLost(Lease lease) {
+        if (!lease.isValid()) {
+            lease.release().onErrorComplete().subscribe(); // only the work's own release can have failed
+        }
     }
 
     private void untie() {

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 
 /**
@@ -88,7 +89,7 @@ public final class VertxLockClient {
      * Creates a client over an existing lock client, and shares its connections, queues and renewals.
      *
      * @param vertx the Vertx that delivers the results
-     * @param locks the shared client; closing this client does not close it
+     * @param locks the shared client; closing it closes this client, but not the reverse
      * @return the client, which closes with the verticle that created it, or else with the Vertx
      */
     public static VertxLockClient create(Vertx vertx, LockClient locks) {
@@ -99,6 +100,11 @@ public final class VertxLockClient {
         if (!owner.add(client.ends)) {
             client.ends.close();
         }
+        Disposable watch = locks.whenClosing().doOnTerminate(client.ends::close).subscribe();
+        client.onEnd(done -> {
+            watch.dispose();
+            done.succeed();
+        });
         return client;
     }
 

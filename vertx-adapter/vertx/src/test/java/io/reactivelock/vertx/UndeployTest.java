@@ -200,6 +200,57 @@ class UndeployTest {
         expectNothingLeft();
     }
 
+    @Test
+    @DisplayName(
+            "C7, C13: closing the shared client fails the call and tells its work, and the release follows the work")
+    void endsRunningWorkWhenTheSharedClientCloses() {
+        Promise<VertxLease> began = Promise.promise();
+        Promise<String> work = Promise.promise();
+        Deployed<String> worker = deploy(() -> locks.withLock(REQUEST, lease -> {
+            began.complete(lease);
+            return work.future();
+        }));
+        VertxLease lease = began.future().await();
+
+        shared.close().subscribe();
+
+        assertThat(lease.isValid()).isFalse();
+        assertThat(lease.lost().await().reason()).isEqualTo(LeaseLoss.Reason.DISPOSED);
+        assertThatThrownBy(worker.result::await).isInstanceOf(LeaseLostException.class);
+        assertThat(server.heldBy(NAME)).isPresent();
+
+        work.complete("done");
+        shared.close().block(PATIENCE);
+
+        expectNothingLeft();
+    }
+
+    @Test
+    @DisplayName("C13: a lease that expires while the store still has it keeps its lock until the work ends")
+    void keepsAnExpiredLockUntilRunningWorkEnds() {
+        VirtualTimeScheduler time = VirtualTimeScheduler.create();
+        InMemoryLockBackend store = InMemoryLockBackend.create(VirtualTimeScheduler.create());
+        VertxLockClient own = VertxLockClient.create(vertx, store, PATIENT.scheduler(time));
+        Promise<Void> began = Promise.promise();
+        Promise<String> work = Promise.promise();
+        Deployed<String> worker = deploy(() -> own.withLock(REQUEST.withoutRenewal(), lease -> {
+            began.complete();
+            return work.future();
+        }));
+        began.future().await();
+
+        time.advanceTimeBy(Duration.ofHours(1));
+
+        assertThatThrownBy(worker.result::await)
+                .isInstanceOfSatisfying(
+                        LeaseLostException.class,
+                        lost -> assertThat(lost.loss().reason()).isEqualTo(LeaseLoss.Reason.EXPIRED));
+        assertThat(store.heldBy(NAME)).isPresent();
+
+        work.complete("done");
+        waitUntil(() -> store.heldBy(NAME).isEmpty());
+    }
+
     @ParameterizedTest
     @EnumSource
     @DisplayName("C13: a lease for uncancellable work is lost at once, and keeps its lock until its release")
