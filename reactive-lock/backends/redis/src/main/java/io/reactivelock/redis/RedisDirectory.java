@@ -2,6 +2,7 @@ package io.reactivelock.redis;
 
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.api.StatefulConnection;
+import io.lettuce.core.protocol.CommandType;
 import io.reactivelock.Holder;
 import io.reactivelock.redis.LockCommand.Template;
 import io.reactivelock.spi.ListedHold;
@@ -86,10 +87,7 @@ final class RedisDirectory implements LockDirectory, LockListing {
     public Mono<ListedPage> list(String prefix, @Nullable String cursor) {
         Objects.requireNonNull(prefix, "prefix");
         KeyScan.Position from = scan.position(cursor);
-        return onMaster(
-                        RedisErrors.NO_LOCK,
-                        (connection, info) -> chooseScan(connection)
-                                .flatMap(chosen -> chosen.step(connection, serverId(info), prefix, from)))
+        return onMaster(RedisErrors.NO_LOCK, (connection, info) -> step(connection, serverId(info), prefix, from))
                 .flatMap(step -> Flux.fromIterable(step.names())
                         .flatMap(name -> read(LIST, name), READS_IN_FLIGHT)
                         .collectList()
@@ -97,11 +95,32 @@ final class RedisDirectory implements LockDirectory, LockListing {
                 .onErrorStop(); // G11
     }
 
-    /** An evicted lock has only its copy. */
-    private Mono<KeyScan> chooseScan(StatefulConnection<String, String> connection) {
+    /** Also scans the copies, if there are any, because an evicted lock has nothing else. */
+    private Mono<KeyScan.Step> step(
+            StatefulConnection<String, String> connection, String serverId, String prefix, KeyScan.Position from) {
         EvictionPolicy eviction = connections.eviction;
         return eviction.check(connections.commands, connection)
-                .then(Mono.fromSupplier(() -> eviction.needsCopies() ? scanWithCopies : scan));
+                .then(Mono.defer(() -> eviction.needsCopies()
+                        ? scanWithCopies
+                                .step(connection, serverId, prefix, from)
+                                .flatMap(step -> withoutCopiedKeys(connection, step))
+                        : scan.step(connection, serverId, prefix, from)));
+    }
+
+    /** Leaves a key that has a copy to the round of the copies, so that a pass does not count its lock twice. */
+    private static Mono<KeyScan.Step> withoutCopiedKeys(
+            StatefulConnection<String, String> connection, KeyScan.Step step) {
+        return Flux.fromIterable(step.keys())
+                .flatMap(
+                        key -> RedisScript.send(
+                                        connection,
+                                        CommandType.GET,
+                                        () -> RedisScript.args().addKey(key + ScriptKeys.COPY))
+                                .hasElement()
+                                .flatMap(isCopied -> isCopied ? Mono.<String>empty() : Mono.just(key)),
+                        READS_IN_FLIGHT)
+                .collectList()
+                .map(keys -> new KeyScan.Step(step.pattern(), keys, step.next()));
     }
 
     @Override

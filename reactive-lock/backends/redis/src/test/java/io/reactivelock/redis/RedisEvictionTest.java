@@ -20,8 +20,10 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.ListedHold;
+import io.reactivelock.spi.ListedPage;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
+import io.reactivelock.spi.LockListing;
 import io.reactivelock.spi.LockNotes;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.spi.WaitQueue;
@@ -251,6 +253,20 @@ class RedisEvictionTest {
                 .isEqualTo(token);
         assertThat(get(viewer.notes().orElseThrow().read("a")).text()).isEqualTo("text");
         owner.close().then(viewer.close()).block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("O2: a pass reports a lock once, although it has a copy")
+    void listsALockWithACopyOnce() {
+        fixture.tryAcquire("a", first);
+        LockListing listing =
+                fixture.backend.directory().orElseThrow().listing().orElseThrow();
+
+        List<ListedPage> steps = get(listing.list("", null)
+                .expand(step -> step.next() == null ? Flux.empty() : listing.list("", step.next()))
+                .collectList());
+
+        assertThat(steps.stream().flatMap(step -> step.locks().stream())).hasSize(1);
     }
 
     private LockBackend backendOf(Stream<String> rules) {
