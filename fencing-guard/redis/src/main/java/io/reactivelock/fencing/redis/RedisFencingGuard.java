@@ -41,7 +41,7 @@ import reactor.core.publisher.Mono;
  * so an advance of {@code a} fails once <code>{a}</code> has advanced. Both failures are permanent.
  *
  * <p>A fence with a timestamp as its token expires after the {@linkplain FencingGuardOptions#cleanupAge(Duration)
- * cleanup age} without use, unless the server could then evict it.
+ * cleanup age} without use, unless the server could then evict it, or the token is for any resource.
  *
  * <p>Lettuce sends a command again if its reply is lost with the connection. The guard then runs no script of {@link
  * #eval} again, and reports each failure as an unknown outcome. It cannot see these repeats through a wrapper of
@@ -169,24 +169,26 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     protected Mono<Void> raise(String key, FencingToken token) {
         refresh.start();
         StoredFence fence = new StoredFence(token.value(), token.holder().toString());
+        // Renewals extend only the fence of the lock's own name.
+        String ttl = token.lock() == null ? "0" : ttlMillis(token.value());
         if (FenceKeys.isBraced(key)) {
-            return store(FenceScripts.ADVANCE_BRACED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key));
+            return store(FenceScripts.ADVANCE_BRACED, key, fence, ttl, FenceKeys.fence(key), FenceKeys.marker(key));
         }
         if (FenceKeys.hasHashTag(key)) {
-            return store(FenceScripts.ADVANCE, key, fence, FenceKeys.fence(key));
+            return store(FenceScripts.ADVANCE, key, fence, ttl, FenceKeys.fence(key));
         }
         // With the key itself, a Cluster already rejects the advance if the fence has another slot.
-        return store(FenceScripts.ADVANCE_UNTAGGED, key, fence, FenceKeys.fence(key), FenceKeys.marker(key), key);
+        return store(FenceScripts.ADVANCE_UNTAGGED, key, fence, ttl, FenceKeys.fence(key), FenceKeys.marker(key), key);
     }
 
     @Override
     protected Mono<Void> replaceFence(String key, StoredFence fence) {
-        return store(FenceScripts.REPLACE, key, fence, FenceKeys.fence(key));
+        return store(FenceScripts.REPLACE, key, fence, ttlMillis(fence.token()), FenceKeys.fence(key));
     }
 
     /** A wrapper's refusal stays one: a higher fence has replaced any effect, and {@code withLock} needs its token. */
-    private Mono<Void> store(String script, String key, StoredFence fence, String... keys) {
-        String[] values = {String.valueOf(fence.token()), fence.holder(), ttlMillis(fence.token())};
+    private Mono<Void> store(String script, String key, StoredFence fence, String ttl, String... keys) {
+        String[] values = {String.valueOf(fence.token()), fence.holder(), ttl};
         Flux<String> sent = sender == null
                 ? commands.<String>eval(script, ScriptOutputType.STATUS, keys, values)
                         .onErrorMap(e -> !hasCode(e, FenceScripts.REFUSED), ScriptSender::unknown)

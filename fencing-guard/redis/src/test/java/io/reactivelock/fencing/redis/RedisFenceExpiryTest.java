@@ -31,7 +31,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 @DisplayName("E19: the expiry of a fence in Redis")
 class RedisFenceExpiryTest {
     private static final long TIMESTAMP = 1_700_000_000_000_000L;
-    private static final FencingToken TOKEN = new FencingToken(TIMESTAMP, new Holder(1, 1));
+    private static final FencingToken TOKEN = new FencingToken(TIMESTAMP, new Holder(1, 1), "order");
     private static final String FENCE = "fence:{order}";
 
     @AutoClose
@@ -61,7 +61,8 @@ class RedisFenceExpiryTest {
 
     @Test
     void theMarkerOfABracedKeyExpiresToo() {
-        guard.advance("{order}", TOKEN).block(PATIENCE);
+        guard.advance("{order}", new FencingToken(TIMESTAMP, TOKEN.holder(), "{order}"))
+                .block(PATIENCE);
 
         assertThat(daysLeft(FenceKeys.marker("{order}"))).isBetween(29L, 30L);
     }
@@ -72,11 +73,18 @@ class RedisFenceExpiryTest {
         redis.configSet("maxmemory", "100mb");
         redis.configSet("maxmemory-policy", policy);
         RedisFencingGuard own = guardWith(Duration.ofDays(days));
-        FencingToken token = new FencingToken(value, TOKEN.holder());
+        FencingToken token = new FencingToken(value, TOKEN.holder(), "order");
 
         own.advance("order", token).then(own.set("order", token, "paid")).block(PATIENCE);
 
         assertThat(redis.ttl(FENCE)).isEqualTo(-1);
+    }
+
+    @Test
+    void neverExpiresWithATokenForAnyResource() {
+        guard.advance("invoice", TOKEN.forAnyResource()).block(PATIENCE);
+
+        assertThat(redis.ttl("fence:{invoice}")).isEqualTo(-1);
     }
 
     @Test
