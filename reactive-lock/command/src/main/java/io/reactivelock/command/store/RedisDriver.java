@@ -47,10 +47,10 @@ public final class RedisDriver {
     static OpenStore<FencingGuard> guard(Address address) {
         if (address.kind() == StoreKind.CLUSTER) {
             RedisClusterClient client = clusterClient(address, FirstReplyWait.FOR_GUARD.time());
-            return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
+            return guard(client, () -> RedisFencingGuard.create(client.connect().reactive(), OpenStore.GUARD_OPTIONS));
         }
         RedisClient client = client(address, withTimeout(uri(address), address, FirstReplyWait.FOR_GUARD.time()));
-        return guard(client, () -> RedisFencingGuard.create(client.connect().reactive()));
+        return guard(client, () -> RedisFencingGuard.create(client.connect().reactive(), OpenStore.GUARD_OPTIONS));
     }
 
     private static OpenStore<FencingGuard> guard(AbstractRedisClient client, Supplier<FencingGuard> connect) {

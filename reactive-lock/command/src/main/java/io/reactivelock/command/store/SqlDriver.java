@@ -50,8 +50,8 @@ public final class SqlDriver {
     static OpenStore<FencingGuard> guard(Address address) {
         ConnectionPool pool = pool(address);
         R2dbcFencingGuard guard = address.kind() == StoreKind.POSTGRESQL
-                ? R2dbcFencingGuard.create(pool)
-                : MySqlFencingGuard.create(pool);
+                ? R2dbcFencingGuard.create(pool, OpenStore.GUARD_OPTIONS)
+                : MySqlFencingGuard.create(pool, OpenStore.GUARD_OPTIONS);
         return new OpenStore<>(guard, Mono.defer(guard::createSchema), Mono.defer(pool::disposeLater));
     }
 
