@@ -23,8 +23,8 @@ import reactor.util.Loggers;
  * Runs a guard's {@link FenceCleanup} and {@link FenceRefresh} in the background. The guard's calls trigger the first,
  * and the renewals of leases the second, so the guard has no timer to stop. Thread-safe. (E19)
  *
- * <p>The time of the floor row says when any instance last began a cleanup. No lock is needed, because two cleanups at
- * once are harmless.
+ * <p>The time of the floor row says when any instance last finished a cleanup, so the next process continues an
+ * interrupted one. No lock is needed, because two cleanups at once are harmless.
  */
 final class AutomaticCleanup {
     private static final Logger LOG = Loggers.getLogger("io.reactivelock.fencing.cleanup");
@@ -39,6 +39,7 @@ final class AutomaticCleanup {
     private final boolean sharesConnection;
     private final AtomicLong nextCheck = new AtomicLong(now());
     private final AtomicBoolean hasLoggedOtherTokens = new AtomicBoolean();
+    private final AtomicBoolean hasFailed = new AtomicBoolean();
     private final AtomicBoolean hasLoggedPermanentFailure = new AtomicBoolean();
 
     AutomaticCleanup(Object pool, CallRunner<?> runner, CleanupSql sql) {
@@ -81,9 +82,12 @@ final class AutomaticCleanup {
 
     private Mono<Long> clean() {
         FenceCleanup cleanup = new FenceCleanup(runner, sql, age);
-        return cleanup.claim()
+        return cleanup.requirePrivilege()
                 .then(needsTimestamps ? cleanup.hasOnlyTimestamps() : Mono.just(true))
-                .flatMap(isSafe -> isSafe ? cleanup.run() : Mono.<Long>fromRunnable(this::logOtherTokens));
+                .flatMap(isSafe ->
+                        isSafe ? cleanup.runBelowYoungFences() : Mono.<Long>fromRunnable(this::logOtherTokens))
+                .singleOptional()
+                .flatMap(count -> cleanup.recordEnd().then(Mono.justOrEmpty(count)));
     }
 
     private void logDeleted(long count) {
@@ -97,10 +101,13 @@ final class AutomaticCleanup {
         }
     }
 
+    /** The first failure is a warning only if a grant is missing, because a short program may have closed its pool. */
     private void logFailure(Throwable failure) {
         boolean isPermanent =
                 failure instanceof FencingGuardException own && own.kind() == FencingGuardException.Kind.PERMANENT;
-        if (!isPermanent || !hasLoggedPermanentFailure.getAndSet(true)) {
+        if (!hasFailed.getAndSet(true) && !String.valueOf(failure.getMessage()).contains(sql.grants())) {
+            LOG.info("Fence cleanup was interrupted, and a later call will continue it: " + failure);
+        } else if (!isPermanent || !hasLoggedPermanentFailure.getAndSet(true)) {
             LOG.warn("Fence cleanup failed, and will be tried again: " + failure);
         }
     }

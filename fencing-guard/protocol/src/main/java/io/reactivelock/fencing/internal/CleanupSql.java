@@ -14,6 +14,12 @@ public interface CleanupSql {
      */
     String batch(long age, long upTo, String after);
 
+    /** Returns a query for the highest token below those of all fences that have not reached an age, or for 0. */
+    String highestBelowYoung(long age);
+
+    /** Returns the statement that raises the floor row to a token, and keeps its time. */
+    String raiseFloor(long token);
+
     /** Returns a query that replies with 1 if the floor row has reached an age, and otherwise with 0. */
     String countFloor(long age);
 

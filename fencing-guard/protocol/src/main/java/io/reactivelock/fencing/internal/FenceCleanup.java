@@ -9,7 +9,7 @@ import reactor.core.publisher.Mono;
 /**
  * Deletes old fences for all drivers and databases. Immutable. (E19)
  *
- * <p>It calls the same routines as the operators' cleanup procedure, but runs the loop itself, with one transaction on
+ * <p>It deletes with the same routines as the operators' cleanup procedure, but runs the loop itself, with one transaction on
  * a newly borrowed connection for each step. A single call would keep its connection for minutes, exceed statement and
  * socket timeouts, and continue on the server after the application has stopped.
  */
@@ -25,10 +25,14 @@ final class FenceCleanup {
         this.ageSeconds = age.plusNanos(999_999_999).toSeconds();
     }
 
-    /** Records that a cleanup begins. A user who may not delete fences fails, and leaves it to another. */
-    Mono<Void> claim() {
-        return steps.run(session -> session.send(sql.probe()).then(session.send(sql.refresh(""))))
-                .then();
+    /** Fails for a user who may not delete fences. */
+    Mono<Void> requirePrivilege() {
+        return steps.run(session -> session.send(sql.probe())).then();
+    }
+
+    /** Records in the floor row that a cleanup has ended. */
+    Mono<Void> recordEnd() {
+        return steps.run(session -> session.send(sql.refresh(""))).then();
     }
 
     /** Emits whether all fences have a timestamp as their token. */
@@ -43,6 +47,19 @@ final class FenceCleanup {
                         .then(session.withRow(session.sendWithoutTimeout(sql.begin(ageSeconds)))))
                 .map(Reply::number)
                 .flatMap(upTo -> upTo == 0 ? Mono.just(0L) : deleteUpTo(upTo));
+    }
+
+    /**
+     * Like {@link #run}, but keeps the floor below the token of every young fence. A held lease keeps its fences young,
+     * and can thus still advance new resources. The floor row must exist.
+     */
+    Mono<Long> runBelowYoungFences() {
+        return steps.query(sql.highestBelowYoung(ageSeconds))
+                .map(Reply::number)
+                .flatMap(upTo -> upTo == 0
+                        ? Mono.just(0L)
+                        : steps.run(session -> session.send(sql.raiseFloor(upTo)))
+                                .then(deleteUpTo(upTo)));
     }
 
     private Mono<Long> deleteUpTo(long upTo) {

@@ -61,6 +61,7 @@ class ReactiveDatabase implements GuardedDatabase {
             return Optional.empty();
         }
         MutinyFencingGuard guard = guards.get();
+        settings.requireAppliedTo(MutinyFencingGuard.class, guard.options());
         return Optional.of(new GuardSchema(
                 offload(guard.verifySchema()),
                 offload(guard.createSchema()),

@@ -75,6 +75,7 @@ final class Settings {
         request = duration("defaults.lease-time", request::leaseTime).orElse(request);
         request = duration("defaults.wait-time", request::waitTime).orElse(request);
         defaults = duration("defaults.max-hold", request::maxHold).orElse(request);
+        requireCleanupAgeAbove(PREFIX + "defaults", defaults);
         for (String key : config.getPropertyNames()) {
             if (isIgnored(key)) {
                 // Quarkus lists an environment variable with dots, so only the exact prefix shows that a key is ours.
@@ -127,6 +128,21 @@ final class Settings {
     /** Returns the options of a guard with the configured cleanup age, if there is one. */
     FencingGuardOptions applyTo(FencingGuardOptions options) {
         return cleanupAge.map(options::cleanupAge).orElse(options);
+    }
+
+    /** Keeps a configured cleanup age away from a secondary database, which may belong to another service. */
+    FencingGuardOptions applyToSecondary(FencingGuardOptions options) {
+        return applyTo(options).cleanupAge().isPresent() ? options.cleanupAge(Duration.ZERO) : options;
+    }
+
+    /** Rejects a guard that the application produces without the configured cleanup age. */
+    void requireAppliedTo(Class<?> guard, FencingGuardOptions options) {
+        cleanupAge.ifPresent(age -> CleanupRules.requireUsedBy(age, guard.getSimpleName(), options));
+    }
+
+    /** Rejects a lease time that reaches the configured cleanup age. */
+    void requireCleanupAgeAbove(String source, LockRequest request) {
+        cleanupAge.ifPresent(age -> CleanupRules.requireAboveLeaseTime(age, source, request.leaseTime()));
     }
 
     private String application() {

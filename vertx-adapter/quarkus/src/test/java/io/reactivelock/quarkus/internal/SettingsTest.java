@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.RedisURI;
+import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
 import java.time.Duration;
 import java.util.Map;
@@ -31,6 +32,25 @@ class SettingsTest {
 
         assertThat(settings.applyTo(FencingGuardOptions.defaults()).cleanupAge())
                 .contains(Duration.ofDays(days));
+        assertThat(settings.applyToSecondary(FencingGuardOptions.defaults()).cleanupAge())
+                .contains(Duration.ZERO);
+    }
+
+    @Test
+    void rejectsACleanupAgeBelowTheLeaseTime() {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Fixtures.settings(
+                        "reactive-lock.fencing.cleanup-age=10m", "reactive-lock.defaults.lease-time=1h"))
+                .withMessageContaining("must exceed the lease time of reactive-lock.defaults");
+    }
+
+    @Test
+    void rejectsAGuardThatWouldIgnoreTheCleanupAge() {
+        Settings settings = Fixtures.settings("reactive-lock.fencing.cleanup-age=365d");
+
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> settings.requireAppliedTo(FencingGuard.class, FencingGuardOptions.defaults()))
+                .withMessageContaining("would delete fences after 30 days");
     }
 
     @ParameterizedTest

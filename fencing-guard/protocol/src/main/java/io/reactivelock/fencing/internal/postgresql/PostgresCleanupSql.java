@@ -24,6 +24,20 @@ record PostgresCleanupSql(PostgresDialect dialect) implements CleanupSql {
     }
 
     @Override
+    public String highestBelowYoung(long age) {
+        return "SELECT COALESCE(pg_catalog.max(token), 0) FROM fencing_guard WHERE resource OPERATOR(pg_catalog.<>) ''"
+                + " AND token OPERATOR(pg_catalog.<) (SELECT pg_catalog.min(token) FROM fencing_guard"
+                + " WHERE resource OPERATOR(pg_catalog.<>) '' AND advanced_at OPERATOR(pg_catalog.>=) (" + cutoff(age)
+                + "))";
+    }
+
+    @Override
+    public String raiseFloor(long token) {
+        return "UPDATE fencing_guard SET token = " + token + " WHERE resource OPERATOR(pg_catalog.=) ''"
+                + " AND token OPERATOR(pg_catalog.<) " + token;
+    }
+
+    @Override
     public String countFloor(long age) {
         return "SELECT pg_catalog.count(*) FROM fencing_guard WHERE resource OPERATOR(pg_catalog.=) ''"
                 + " AND advanced_at OPERATOR(pg_catalog.<) (" + cutoff(age) + ")";

@@ -12,6 +12,7 @@ import io.reactivelock.Holder;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
@@ -52,6 +53,13 @@ class FenceCleanupTest {
     static class Orders {
         @Locked("sale")
         public void sell(Runnable work) {
+            work.run();
+        }
+    }
+
+    static class Reports {
+        @Locked(value = "report", leaseTime = "1h")
+        public void write(Runnable work) {
             work.run();
         }
     }
@@ -105,6 +113,10 @@ class FenceCleanupTest {
         Orders orders = shop.context().getBean(Orders.class);
         JdbcTemplate other = new JdbcTemplate(shop.context().getBean("foreign", DataSource.class));
 
+        // Locks in memory count from 1, and the cleanup deletes only tokens below those in use.
+        for (int token = 1; token <= 3; token++) {
+            orders.sell(() -> {});
+        }
         orders.sell(() -> other.execute("CREATE TABLE written (id int)"));
         orders.sell(() -> JdbcShop.asTenant("b", shop.sale("plain", "bill")));
 
@@ -189,6 +201,31 @@ class FenceCleanupTest {
                         .close())
                 .hasStackTraceContaining("reactive-lock.fencing.cleanup-age")
                 .hasStackTraceContaining("has no unit");
+    }
+
+    @Test
+    void rejectsAnAgeBelowTheLeaseTimeOfAMethod() {
+        assertThatThrownBy(() -> shop.start(
+                        beans -> {
+                            on(Driver.JDBC, Site.create().withGuard()).accept(beans);
+                            beans.registerBean(Reports.class);
+                        },
+                        MEMORY,
+                        "reactive-lock.fencing.cleanup-age=20m"))
+                .hasStackTraceContaining("cleanup-age must exceed the lease time of")
+                .hasStackTraceContaining("Reports.write");
+    }
+
+    @Test
+    void rejectsAGuardBeanThatWouldIgnoreTheAge() {
+        Site site = Site.create().withGuard();
+        Consumer<GenericApplicationContext> own = beans ->
+                beans.registerBean("own", JdbcFencingGuard.class, () -> JdbcFencingGuard.create(site.driver()));
+
+        assertThatThrownBy(() -> Applications.start(
+                                on(Driver.JDBC, site).andThen(own), MEMORY, "reactive-lock.fencing.cleanup-age=365d")
+                        .close())
+                .hasStackTraceContaining("your guard bean own would delete fences after 30 days");
     }
 
     private static Site withThreeOldFences() {

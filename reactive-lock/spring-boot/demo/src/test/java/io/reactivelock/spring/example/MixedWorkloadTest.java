@@ -177,7 +177,8 @@ class MixedWorkloadTest {
     private void restartWithCleanup() {
         String old = "SELECT count(*) FROM fencing_guard WHERE advanced_at < now() - interval '7 days'";
         execute("UPDATE fencing_guard SET advanced_at = now() - interval '8 days'"
-                + " WHERE resource = '' OR resource LIKE 'order:%' AND advanced_at < now() - interval '20 seconds'");
+                + " WHERE resource = '' OR token < (SELECT min(token) FROM fencing_guard WHERE resource <> ''"
+                + " AND (resource = 'shipping' OR advanced_at > now() - interval '20 seconds'))");
         assertThat(number(old)).isPositive();
         for (ShopProcess shop : List.copyOf(shops)) {
             shop.shutDown().block(PATIENCE);

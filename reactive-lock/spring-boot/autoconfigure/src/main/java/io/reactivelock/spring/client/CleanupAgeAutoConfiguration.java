@@ -1,0 +1,28 @@
+package io.reactivelock.spring.client;
+
+import io.reactivelock.fencing.FencingGuard;
+import org.springframework.beans.factory.config.BeanDefinition;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.autoconfigure.AutoConfiguration;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnProperty;
+import org.springframework.boot.context.properties.EnableConfigurationProperties;
+import org.springframework.context.annotation.Bean;
+import org.springframework.context.annotation.Role;
+
+/** Auto-configuration that validates a configured cleanup age. */
+@AutoConfiguration
+@ConditionalOnClass(FencingGuard.class)
+@ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
+@ConditionalOnProperty("reactive-lock.fencing.cleanup-age")
+@EnableConfigurationProperties(FencingGuardProperties.class)
+final class CleanupAgeAutoConfiguration {
+    CleanupAgeAutoConfiguration() {}
+
+    @Bean
+    @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
+    static CleanupAgeCheck fenceCleanupAgeCheck(ConfigurableListableBeanFactory beans) {
+        return new CleanupAgeCheck(beans);
+    }
+}
