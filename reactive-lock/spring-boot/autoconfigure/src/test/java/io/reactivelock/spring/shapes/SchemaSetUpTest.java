@@ -24,9 +24,6 @@ import org.springframework.jdbc.core.JdbcTemplate;
 /** The schemas of the locks and the guard create themselves. */
 @Tag("full")
 class SchemaSetUpTest {
-    private static final Consumer<GenericApplicationContext> OTHER_STORE =
-            beans -> beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
-
     @AutoClose
     private final JdbcShop jdbc = new JdbcShop();
 
@@ -36,7 +33,9 @@ class SchemaSetUpTest {
     private final Site site = Site.create();
 
     private void start(Api api, Site database, boolean holdsLocks, String... properties) {
-        Consumer<GenericApplicationContext> store = holdsLocks ? beans -> {} : OTHER_STORE;
+        Consumer<GenericApplicationContext> store = holdsLocks
+                ? beans -> {}
+                : beans -> beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
         if (api == Api.JDBC) {
             jdbc.start(store.andThen(beans -> JdbcShop.primary(beans, () -> jdbc.pool(database))), properties);
         } else {

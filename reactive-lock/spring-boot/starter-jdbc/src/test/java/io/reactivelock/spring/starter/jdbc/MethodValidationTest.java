@@ -8,7 +8,6 @@ import jakarta.validation.ConstraintViolationException;
 import jakarta.validation.constraints.NotNull;
 import jakarta.validation.constraints.Positive;
 import jakarta.validation.constraints.Size;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
@@ -23,7 +22,7 @@ class MethodValidationTest {
     @Validated
     static class Checkout {
         @Locked("item:#{#sku}")
-        public @Positive int sell(@NotNull @Nullable String sku, int count) {
+        public @Positive int sell(@NotNull String sku, int count) {
             return count;
         }
 
