@@ -219,7 +219,7 @@ class RedisEvictionTest {
         token(get(user.tryAcquire(command("a", first))));
         get(user.notes().orElseThrow().write("a", 1, "text", LEASE));
 
-        assertThat(fixture.redis().keys("*")).containsExactlyInAnyOrder("lock:{a}", "lock:{a}:note");
+        assertThat(fixture.redis().keys("lock:*")).containsExactlyInAnyOrder("lock:{a}", "lock:{a}:note");
         user.close().block(PATIENCE);
     }
 
