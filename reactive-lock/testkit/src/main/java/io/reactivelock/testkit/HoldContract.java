@@ -12,6 +12,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 
 /** Contract tests for holding, renewing and losing a lease. */
 interface HoldContract extends LockSubjectSource {
@@ -127,15 +128,17 @@ interface HoldContract extends LockSubjectSource {
     default void endsTheWorkWhenTheLeaseIsLost() {
         try (Scene scene = Scene.withSkippingClock(this)) {
             scene.network.always(LockOperation.RENEW, LockFault.loseReply());
+            Sinks.One<Integer> end = Sinks.one();
             Mono<Integer> work = scene.network
                     .whenCalled(LockOperation.RENEW, 1)
                     .then(Mono.fromRunnable(scene::skipLeaseTime))
-                    .then(Mono.never());
+                    .then(end.asMono());
 
             assertThatThrownBy(() -> scene.await(scene.client.withLock(scene.expiringRequest(), lease -> work)))
                     .isInstanceOfSatisfying(
                             LeaseLostException.class,
                             e -> assertThat(e.loss().reason()).isEqualTo(LeaseLoss.Reason.EXPIRED));
+            end.tryEmitEmpty().orThrow(); // work that cannot be cancelled keeps the lock until it ends
         }
     }
 

@@ -115,7 +115,7 @@ class UndeployRaceTest {
                 }))
                 .block();
         assertThat(unexpected).isEmpty();
-        assertThat(closeHooks(locks.ends)).isEmpty();
+        assertThat(closeHooks(locks.ends)).noneMatch(Hold.class::isInstance);
         // A close that had anything to wait for would wait for the dispose timeout of an hour.
         engine.close().block(PATIENCE);
     }
@@ -144,7 +144,7 @@ class UndeployRaceTest {
         }
         assertThat(closeHooks(context.closeFuture()).stream().filter(Hold.class::isInstance))
                 .isEmpty();
-        assertThat(closeHooks(locks.ends)).isEmpty();
+        assertThat(closeHooks(locks.ends)).noneMatch(Hold.class::isInstance);
         engine.close().block(PATIENCE);
     }
 
