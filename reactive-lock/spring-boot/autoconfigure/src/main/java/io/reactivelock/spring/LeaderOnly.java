@@ -30,7 +30,8 @@ import java.lang.annotation.Target;
  * campaigns for a higher one.
  *
  * <p>An instance that schedules none of the election's {@code @Scheduled} methods does not campaign, because they would
- * run nowhere while it leads. A direct call makes it campaign for one lease time, and waits for the result.
+ * run nowhere while it leads. A direct call makes it campaign for one lease time, and waits for the result. If it
+ * wins, it hands over as soon as that time has passed and no call is running.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)

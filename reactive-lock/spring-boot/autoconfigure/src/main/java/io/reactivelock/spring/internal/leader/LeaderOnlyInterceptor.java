@@ -38,17 +38,30 @@ record LeaderOnlyInterceptor(ElectionRegistry registry, BeanFactory beans) {
             return blocking.orEmpty(invokeBlocking(election, ElectionMethods.isFenced(method), blocking, call));
         }
         ReactiveReturnType returnType = ReactiveReturnType.of(method);
-        Flux<Object> values = Mono.defer(() -> registry.join(election))
-                .thenMany(invokeReactive(election, () -> returnType.proceedMany(call)));
+        Flux<Object> values = Flux.using(
+                () -> registry.join(election),
+                joined -> joined.result().thenMany(invokeReactive(election, () -> returnType.proceedMany(call))),
+                joined -> joined.end().run());
         return returnType.fromPublisher(returnType.isMultiValue() ? values : values.singleOrEmpty());
     }
 
     private Optional<Object> invokeBlocking(
             String election, boolean isFenced, BlockingReturnType returnType, ProxyMethodInvocation call)
             throws Throwable {
-        boolean isNested = HeldLock.current(election).isPresent();
         BlockingCalls.requireBlockingThread("A blocking @LeaderOnly method");
-        BlockingCalls.awaitUninterruptibly(registry.join(election));
+        ElectionRegistry.Participation joined = registry.join(election);
+        try {
+            BlockingCalls.awaitUninterruptibly(joined.result());
+            return invokeIfLeading(election, isFenced, returnType, call);
+        } finally {
+            joined.end().run();
+        }
+    }
+
+    private Optional<Object> invokeIfLeading(
+            String election, boolean isFenced, BlockingReturnType returnType, ProxyMethodInvocation call)
+            throws Throwable {
+        boolean isNested = HeldLock.current(election).isPresent();
         LeaderTerm.Call entered = registry.enter(election, isNested);
         if (entered == null) {
             return Optional.empty();
