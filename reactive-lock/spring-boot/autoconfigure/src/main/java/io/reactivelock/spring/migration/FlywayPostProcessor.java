@@ -1,6 +1,5 @@
 package io.reactivelock.spring.migration;
 
-import io.reactivelock.spring.internal.pools.InMemoryDatabases;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
@@ -22,8 +21,8 @@ record FlywayPostProcessor(ConfigurableListableBeanFactory beans) implements Bea
         }
         Configuration configuration = ((Flyway) bean).getConfiguration();
         DataSource source = configuration.getDataSource();
-        // Boot lets Hibernate recreate an in-memory database, unless it finds that same DataSource in a Flyway bean.
-        return source == null || InMemoryDatabases.isBehind(source)
+        // Boot lets Hibernate recreate an embedded database, unless it finds that same DataSource in a Flyway bean.
+        return source == null || !MigrationDataSource.mayBeNeededFor(source)
                 ? bean
                 : Flyway.configure(configuration.getClassLoader())
                         .configuration(configuration)

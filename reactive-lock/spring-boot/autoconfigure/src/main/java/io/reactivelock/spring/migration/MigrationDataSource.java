@@ -7,6 +7,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.Locale;
+import java.util.Set;
 import javax.sql.DataSource;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
@@ -30,6 +31,19 @@ final class MigrationDataSource extends DelegatingDataSource {
 
     private interface Unmark {
         void run() throws SQLException;
+    }
+
+    /** Returns false if the database is known to be a product that has no enforced tables. Borrows a connection. */
+    static boolean mayBeNeededFor(DataSource source) {
+        try (Connection connection = source.getConnection()) {
+            return Set.of("postgresql", "mysql", "mariadb").contains(productOf(connection));
+        } catch (SQLException | IllegalStateException unreachable) { // a router may have no default target
+            return true;
+        }
+    }
+
+    private static String productOf(Connection connection) throws SQLException {
+        return connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT);
     }
 
     @Override
@@ -75,7 +89,7 @@ final class MigrationDataSource extends DelegatingDataSource {
 
     /** Returns null for a database that has no enforced tables. */
     private static @Nullable Unmark mark(Connection connection) throws SQLException {
-        String product = connection.getMetaData().getDatabaseProductName().toLowerCase(Locale.ROOT);
+        String product = productOf(connection);
         if (product.equals("postgresql")) {
             String name = connection.getClientInfo(APPLICATION_NAME);
             connection.setClientInfo(APPLICATION_NAME, MARK);

@@ -117,6 +117,34 @@ class MigrationsTest {
         assertMigratedAndStillEnforced(site);
     }
 
+    /** Boot lets Hibernate drop the tables of an embedded database unless a migration tool has that very pool. */
+    @Test
+    void bothToolsKeepThePoolOfAnUnsupportedDatabase() {
+        try (HikariDataSource other = DevelopmentTest.h2OnDisk(scripts)) {
+            shop.start(beans -> {
+                JdbcShop.primary(beans, () -> other);
+                beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+                beans.registerBean(
+                        Flyway.class,
+                        () -> Flyway.configure()
+                                .dataSource(beans.getBean(DataSource.class))
+                                .load());
+                beans.registerBean(SpringLiquibase.class, () -> {
+                    SpringLiquibase liquibase = new SpringLiquibase();
+                    liquibase.setDataSource(beans.getBean(DataSource.class));
+                    liquibase.setShouldRun(false);
+                    return liquibase;
+                });
+            });
+            DataSource pool = shop.context().getBean(DataSource.class);
+
+            assertThat(shop.context().getBean(Flyway.class).getConfiguration().getDataSource())
+                    .isSameAs(pool);
+            assertThat(shop.context().getBean(SpringLiquibase.class).getDataSource())
+                    .isSameAs(pool);
+        }
+    }
+
     @Test
     void fencesAndEnforcesAgainAfterFlywayHasCleanedAndMigrated() throws IOException {
         Site site = Site.create();
