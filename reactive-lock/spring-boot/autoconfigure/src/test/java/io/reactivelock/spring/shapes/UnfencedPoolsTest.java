@@ -89,6 +89,21 @@ class UnfencedPoolsTest {
 
     @ParameterizedTest
     @EnumSource
+    void updatesTheSchemaOfASecondDatabaseOnlyOnRequest(Api api) {
+        Site second = Site.create().withGuard();
+        second.execute("DROP PROCEDURE fencing_guard3_enter_v1");
+        String routines = "SELECT count(to_regproc('fencing_guard3_enter_v1'))";
+
+        assertThatThrownBy(() -> twoPools.start(api, main, second, Access.DEFAULT))
+                .hasMessageContaining("createSchema()");
+        assertThat(second.number(routines)).isZero();
+
+        twoPools.start(api, main, second, Access.DEFAULT, "reactive-lock.initialize-schema=always");
+        assertThat(second.number(routines)).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void acceptsTheWritesToAnExcludedPool(Api api) {
         Site bare = Site.create();
         twoPools.start(api, main, bare, Access.DEFAULT, "reactive-lock.fencing.exclude=second");
