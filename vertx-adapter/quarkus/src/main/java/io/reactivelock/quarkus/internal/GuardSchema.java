@@ -8,7 +8,11 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The schema calls of a JDBC or Mutiny guard. */
-record GuardSchema(Mono<Void> verify, Mono<Void> create, BiFunction<String, String, Mono<Void>> enforce) {
+record GuardSchema(
+        Mono<Void> verify,
+        Mono<Void> create,
+        Mono<Void> restoreRoutines,
+        BiFunction<String, String, Mono<Void>> enforce) {
     /**
      * Verifies first, so that a current schema needs no DDL privileges. A mistake is an {@link IllegalStateException},
      * and a database that cannot be reached is the guard's own exception.
@@ -21,7 +25,7 @@ record GuardSchema(Mono<Void> verify, Mono<Void> create, BiFunction<String, Stri
         Mono<Void> verifyAgain = verify.onErrorMap(
                 GuardSchema::isPermanent,
                 e -> mistake("To replace the triggers of a table, list it under " + Settings.ENFORCE + "*", e));
-        return verify.thenReturn(enforceAll)
+        return verify.thenReturn(settings.initializesSchema ? restoreRoutines.then(enforceAll) : enforceAll)
                 .onErrorResume(
                         e -> Mono.just(repair(e, settings).then(enforceAll).then(verifyAgain)))
                 .flatMap(rest -> rest);

@@ -65,6 +65,7 @@ class ReactiveDatabase implements GuardedDatabase {
         return Optional.of(new GuardSchema(
                 offload(guard.verifySchema()),
                 offload(guard.createSchema()),
+                offload(guard.repairSchema()),
                 (table, resource) -> offload(guard.enforce(table, resource))));
     }
 
