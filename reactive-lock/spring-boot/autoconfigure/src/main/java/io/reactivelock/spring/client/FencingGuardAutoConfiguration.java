@@ -51,7 +51,7 @@ public final class FencingGuardAutoConfiguration {
     @Bean(name = GuardSchema.PRIMARY_GUARD, autowireCandidate = false)
     @ConditionalOnMissingBean(FencingGuard.class)
     Mono<FencingGuard> primaryR2dbcGuard(PrimaryR2dbcGuard primary) {
-        return primary.whenSetUp();
+        return primary.forMethods();
     }
 
     @Bean

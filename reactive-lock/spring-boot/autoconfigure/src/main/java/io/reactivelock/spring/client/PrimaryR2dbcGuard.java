@@ -31,6 +31,7 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
     private final Guards guards;
     private final @Nullable StartupException unavailableReason;
     private final boolean isExcluded;
+    private final FencingGuardOptions options;
 
     /** Has no observers, because they count only the application's own work. */
     private final Supplier<R2dbcFencingGuard> unobserved;
@@ -43,7 +44,7 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
         super(beans, properties, all);
         this.guards = new Guards(pool, beans.getBeanClassLoader());
         this.unavailableReason = guards.whyUnavailable().orElse(null);
-        FencingGuardOptions options = properties.options();
+        this.options = properties.options();
         this.unobserved = SingletonSupplier.of(() -> guards.create(options));
         // Every other pool needs this guard too, because it sees only leases whose fence has advanced.
         this.isExcluded = Stream.of(beans.getBeanNamesForType(ConnectionFactory.class, true, false))
@@ -70,10 +71,22 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
         return beans.containsBean(PRIMARY_GUARD) ? super.isNeeded() : hasOwnSqlGuard();
     }
 
+    /** Emits the guard of the annotated methods, or completes empty if no pool has to see their leases. */
+    Mono<FencingGuard> forMethods() {
+        boolean isOnlyPoolInMemory =
+                isInMemory() && beans.getBeanNamesForType(ConnectionFactory.class, true, false).length == 1;
+        return unavailableReason == null
+                        || isExcluded
+                        || isOnlyPoolInMemory
+                        || FencingPolicy.toleratesMissingGuard(beans)
+                ? whenSetUp()
+                : Mono.just(new PoolsOnlyGuard(options));
+    }
+
     /** Creates the guard bean. */
-    R2dbcFencingGuard create(FencingGuardOptions options) {
+    R2dbcFencingGuard create(FencingGuardOptions observed) {
         require();
-        return guards.create(options);
+        return guards.create(observed);
     }
 
     /** Spring may have to create the bean, which can block. */

@@ -1,21 +1,26 @@
 package io.reactivelock.spring.shapes;
 
+import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
+import io.r2dbc.spi.ConnectionFactoryMetadata;
+import io.r2dbc.spi.ConnectionMetadata;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.shapes.TwoPools.Access;
 import io.reactivelock.spring.shapes.TwoPools.Api;
 import io.reactivelock.spring.shapes.UnfencedMethodsTest.Reactive;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import java.lang.reflect.Proxy;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import javax.sql.DataSource;
 import org.assertj.core.api.AbstractThrowableAssert;
@@ -27,11 +32,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.boot.ApplicationRunner;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.SingleConnectionDataSource;
+import reactor.core.publisher.Mono;
 
 /** A pool that cannot be fenced serves a lock holder's reads, and rejects its writes. (E23) */
 @Tag("full")
@@ -71,6 +78,81 @@ class UnfencedPoolsTest {
                     .hasStackTraceContaining("cannot protect a write to the pool 'dataSource': the guard needs");
             locked.accept(sku, findsNoSale);
         }
+    }
+
+    /** Returns a driver whose factory and connections report a product that the guard does not support. */
+    private static ConnectionFactory asOtherProduct(Site site) {
+        ConnectionFactory driver = R2dbcShop.driver(site);
+        ConnectionMetadata metadata = new ConnectionMetadata() {
+            @Override
+            public String getDatabaseProductName() {
+                return "Oracle Database";
+            }
+
+            @Override
+            public String getDatabaseVersion() {
+                return "23";
+            }
+        };
+        return new ConnectionFactory() {
+            @Override
+            public Mono<io.r2dbc.spi.Connection> create() {
+                return Mono.from(driver.create()).map(connection -> (io.r2dbc.spi.Connection) Proxy.newProxyInstance(
+                        getClass().getClassLoader(),
+                        new Class<?>[] {io.r2dbc.spi.Connection.class},
+                        (self, method, arguments) -> method.getName().equals("getMetadata")
+                                ? metadata
+                                : AopUtils.invokeJoinpointUsingReflection(connection, method, arguments)));
+            }
+
+            @Override
+            public ConnectionFactoryMetadata getMetadata() {
+                return metadata::getDatabaseProductName;
+            }
+        };
+    }
+
+    private Consumer<GenericApplicationContext> onOtherProduct(Site site) {
+        return beans -> {
+            R2dbcShop.primary(beans, () -> twoPools.r2dbc.pool(asOtherProduct(site)));
+            beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+        };
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void rejectsOnlyTheWritesToAnUnsupportedDatabaseOnR2dbc(boolean inTransaction) {
+        Site other = Site.create();
+        R2dbcShop reactive = twoPools.r2dbc;
+        reactive.start(onOtherProduct(other));
+        BiFunction<String, Mono<Void>, Mono<Void>> locked =
+                inTransaction ? reactive.sales()::transactional : reactive.sales()::locked;
+
+        locked.apply(sku, reactive.number(TwoPools.READ).then()).block(PATIENCE);
+        assertThatThrownBy(() -> locked.apply(sku, reactive.sale("plain", sku)).block(PATIENCE))
+                .hasStackTraceContaining("cannot protect a write to the pool 'connectionFactory': the guard needs");
+
+        assertThat(other.sold("plain", sku)).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "connectionFactory"})
+    void fencesASecondR2dbcPoolBesideAnUnsupportedPrimary(String excluded) {
+        R2dbcShop reactive = twoPools.r2dbc;
+        reactive.start(
+                onOtherProduct(Site.create())
+                        .andThen(beans ->
+                                beans.registerBean("second", ConnectionFactory.class, () -> reactive.pool(main))),
+                "reactive-lock.fencing.exclude=" + excluded);
+
+        reactive.sales().locked(sku, reactive.sale("strict", sku)).block(PATIENCE);
+        assertThatThrownBy(() -> reactive.sales()
+                        .locked(sku, reactive.staleSale(main, sku))
+                        .block(PATIENCE))
+                .hasStackTraceContaining("is stale");
+
+        assertThat(main.sold("strict", sku)).isOne();
+        assertThat(main.sold("plain", sku)).isZero();
     }
 
     @ParameterizedTest
