@@ -133,6 +133,7 @@ class LockLifecycleTest {
             RedisCommands<String, String> redis = connection.sync();
             // a free lock keeps only its last token, which is a shorter value
             return redis.keys(prefix + ":*").stream()
+                    .filter(key -> !key.contains(":wake:")) // heartbeats, which expire by themselves
                     .filter(key -> !key.endsWith("}") || redis.strlen(key) > 24)
                     .toList();
         }
