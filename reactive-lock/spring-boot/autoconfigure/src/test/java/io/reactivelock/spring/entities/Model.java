@@ -32,15 +32,24 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.hibernate.annotations.JdbcTypeCode;
 import org.hibernate.annotations.OnDelete;
 import org.hibernate.annotations.OnDeleteAction;
+import org.hibernate.type.SqlTypes;
 import org.jspecify.annotations.Nullable;
 
 /** The entities of the flows. They have accessors, because proxies and bytecode enhancement need them. */
 @SuppressWarnings("serial") // the collections are serialisable at run time
 final class Model {
-    static final List<Class<?>> ENTITIES =
-            List.of(Product.class, Review.class, Shelf.class, Account.class, Ticket.class, SeatTicket.class);
+    static final List<Class<?>> ENTITIES = List.of(
+            Product.class,
+            Review.class,
+            Shelf.class,
+            Account.class,
+            Ticket.class,
+            SeatTicket.class,
+            Parcel.class,
+            Total.class);
 
     private Model() {}
 
@@ -301,6 +310,24 @@ final class Model {
         public String toString() {
             return describe("scans", scans, "seat", seat);
         }
+    }
+
+    @Entity(name = "parcel")
+    static class Parcel {
+        @Id
+        String id = "";
+
+        @JdbcTypeCode(SqlTypes.JSON)
+        String content = "{\"weight\":1,\"to\":\"Rome\"}";
+    }
+
+    /** The result of a native query. It has no table. */
+    @Entity(name = "total")
+    static class Total {
+        @Id
+        String id = "";
+
+        int sold;
     }
 
     static String sorted(Collection<?> elements) {

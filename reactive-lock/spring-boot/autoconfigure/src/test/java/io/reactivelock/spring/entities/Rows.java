@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.spring.entities.Model.Account;
+import io.reactivelock.spring.entities.Model.Parcel;
 import io.reactivelock.spring.entities.Model.Product;
 import io.reactivelock.spring.entities.Model.Review;
 import io.reactivelock.spring.entities.Model.Shelf;
 import io.reactivelock.spring.entities.Model.Ticket;
+import io.reactivelock.spring.entities.Model.Total;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -97,6 +99,21 @@ final class Rows {
 
     Ticket ticket() {
         return shop.entities.find(Ticket.class, id);
+    }
+
+    Total total() {
+        return (Total) shop.entities
+                .createNativeQuery("SELECT id, sold FROM product WHERE id = ?1", Total.class)
+                .setParameter(1, id)
+                .getSingleResult();
+    }
+
+    /** Returns an instance that has written its row, and has never read it. */
+    Parcel newParcel() {
+        Parcel parcel = new Parcel();
+        parcel.id = id;
+        shop.service.inTransaction(() -> shop.entities.persist(parcel));
+        return parcel;
     }
 
     void locked(Runnable... steps) {
