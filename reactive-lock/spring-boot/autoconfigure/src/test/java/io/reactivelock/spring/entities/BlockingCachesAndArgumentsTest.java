@@ -187,22 +187,20 @@ class BlockingCachesAndArgumentsTest {
         }
     }
 
-    private static ConfigurableApplicationContext start(String url, Class<?>... more) {
+    private static SpringApplicationBuilder application(String url) {
         return new SpringApplicationBuilder(Beans.class, Shelf.class, Sales.class)
-                .sources(more)
                 .web(WebApplicationType.NONE)
                 .properties(
                         "url=" + url,
                         "spring.main.banner-mode=off",
                         "reactive-lock.defaults.lease-time=10m",
                         "reactive-lock.defaults.wait-time=2m",
-                        "reactive-lock.jdbc.reply-timeout=2m")
-                .run();
+                        "reactive-lock.jdbc.reply-timeout=2m");
     }
 
     @BeforeAll
     void start() {
-        context = start(EntityFlowsTest.newSchema());
+        context = application(EntityFlowsTest.newSchema()).run();
         sql = context.getBean(JdbcTemplate.class);
         shelf = context.getBean(Shelf.class);
         sales = context.getBean(Sales.class);
@@ -262,7 +260,9 @@ class BlockingCachesAndArgumentsTest {
 
     @Test
     void noCacheIsConstantIfTheApplicationUsesItsManager() {
-        try (var other = start(context.getEnvironment().getRequiredProperty("url"), Evictions.class)) {
+        try (var other = application(context.getEnvironment().getRequiredProperty("url"))
+                .sources(Evictions.class)
+                .run()) {
             IntSupplier read = outdated(other.getBean(Shelf.class)::constant);
 
             assertThat(other.getBean(Sales.class).locked(sku, read)).isOne();
@@ -312,6 +312,30 @@ class BlockingCachesAndArgumentsTest {
         sql.update("UPDATE item SET sold = 6 WHERE sku = ?", sku);
 
         assertThat(shelf.sold(sku)).isEqualTo(6);
+    }
+
+    @Test
+    void aSharedCacheHitsButKeepsNoValueOfAFailedCall() {
+        try (var other = application(context.getEnvironment().getRequiredProperty("url"))
+                .run("--reactive-lock.hibernate.bypass-cache=false")) {
+            Shelf shared = other.getBean(Shelf.class);
+            Sales holders = other.getBean(Sales.class);
+            SqlSessionFactory factory = other.getBean(SqlSessionFactory.class);
+            factory.getConfiguration().addMapper(Items.class);
+            Items mapper = new SqlSessionTemplate(factory).getMapper(Items.class);
+            assertThat(holders.locked(sku, outdated(shared::sold))).isZero();
+
+            assertThatThrownBy(() -> holders.locked(sku, () -> {
+                        shared.store(sku, 5);
+                        mapper.sold(sku);
+                        throw new ArithmeticException();
+                    }))
+                    .isInstanceOf(ArithmeticException.class);
+            sql.update("UPDATE item SET sold = 0 WHERE sku = ?", sku);
+
+            assertThat(shared.sold(sku)).isZero();
+            assertThat(holders.locked(sku, outdated(mapper::sold))).isZero();
+        }
     }
 
     @Test
