@@ -123,6 +123,11 @@ class BlockingCachesAndArgumentsTest {
             return work.getAsInt();
         }
 
+        @Locked("#{#name}")
+        public void with(String name, Item item, Runnable work) {
+            work.run();
+        }
+
         @Locked("item:#{#item.sku}")
         @Transactional
         public void sell(Item item, JdbcAggregateOperations items) {
@@ -336,6 +341,60 @@ class BlockingCachesAndArgumentsTest {
             assertThat(shared.sold(sku)).isZero();
             assertThat(holders.locked(sku, outdated(mapper::sold))).isZero();
         }
+    }
+
+    @Test
+    void checksTheRetryOfAFailedSave() {
+        Item item = load();
+
+        assertRetryIsChecked(item);
+    }
+
+    @Test
+    void checksTheRetryOfAForwardedArgument() {
+        Item item = load();
+
+        sales.with("outer" + sku, item, () -> assertRetryIsChecked(item));
+    }
+
+    @Test
+    void savesAnArgumentAgainAfterASuccess() {
+        Item item = load();
+        Runnable saveAndChange = () -> {
+            save(item);
+            sql.update("UPDATE item SET sold = 3 WHERE sku = ?", sku);
+        };
+
+        sales.with("outer" + sku, item, () -> {
+            sales.with(sku, item, saveAndChange);
+            sales.with(sku, item, saveAndChange);
+        });
+        sales.with(sku, item, () -> save(item));
+
+        assertThat(shelf.read(sku)).isZero();
+    }
+
+    private void assertRetryIsChecked(Item item) {
+        assertThatThrownBy(() -> sales.with(sku, item, () -> {
+                    save(item);
+                    throw new ArithmeticException();
+                }))
+                .isInstanceOf(ArithmeticException.class);
+        sql.update("UPDATE item SET sold = 1 WHERE sku = ?", sku);
+
+        assertThatThrownBy(() -> sales.with(sku, item, () -> save(item)))
+                .hasStackTraceContaining("'sold' has another value in the database");
+        assertThat(shelf.read(sku)).isOne();
+    }
+
+    private Item load() {
+        return context.getBean(JdbcAggregateOperations.class)
+                .findAllById(List.of(sku), Item.class)
+                .get(0);
+    }
+
+    private void save(Item item) {
+        context.getBean(JdbcAggregateOperations.class).update(item);
     }
 
     @Test

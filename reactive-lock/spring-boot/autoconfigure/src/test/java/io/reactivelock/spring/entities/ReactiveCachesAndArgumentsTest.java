@@ -2,6 +2,7 @@ package io.reactivelock.spring.entities;
 
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testservers.PostgresServer;
@@ -27,6 +28,7 @@ import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
+import org.springframework.dao.OptimisticLockingFailureException;
 import org.springframework.data.annotation.Id;
 import org.springframework.data.r2dbc.core.R2dbcEntityOperations;
 import org.springframework.data.relational.core.mapping.Table;
@@ -101,6 +103,11 @@ class ReactiveCachesAndArgumentsTest {
     static class Sales {
         @Locked("item:#{#sku}")
         public Mono<Integer> locked(String sku, Mono<Integer> work) {
+            return work;
+        }
+
+        @Locked("item:#{#item.sku}")
+        public Mono<Item> with(Item item, Mono<Item> work) {
             return work;
         }
 
@@ -231,6 +238,18 @@ class ReactiveCachesAndArgumentsTest {
         items.update(new Item(sku, 6)).block(PATIENCE);
 
         assertThat(shelf.sold(sku).block(PATIENCE)).isEqualTo(6);
+    }
+
+    @Test
+    void checksTheRetryOfAFailedSave() {
+        Mono<Item> retried = shelf.find(sku)
+                .flatMap(item -> sales.with(item, items.update(item).then(Mono.error(new ArithmeticException())))
+                        .onErrorResume(
+                                ArithmeticException.class,
+                                e -> items.update(new Item(sku, 1)).then(sales.with(item, items.update(item)))));
+
+        assertThatThrownBy(() -> retried.block(PATIENCE)).isInstanceOf(OptimisticLockingFailureException.class);
+        assertThat(shelf.find(sku).map(Item::sold).block(PATIENCE)).isOne();
     }
 
     @Test

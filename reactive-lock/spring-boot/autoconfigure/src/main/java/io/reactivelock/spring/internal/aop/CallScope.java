@@ -2,6 +2,7 @@ package io.reactivelock.spring.internal.aop;
 
 import io.reactivelock.spring.internal.cache.LockedCall;
 import io.reactivelock.spring.internal.data.EntityArguments;
+import java.util.function.Consumer;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -21,10 +22,13 @@ record CallScope(EntityArguments entities, boolean isFenced) {
 
     @Nullable
     Object run(MethodInvocation call, Body body) throws Throwable {
-        Runnable exit = entities.enter(call.getArguments());
+        Consumer<Boolean> exit = entities.enter(call.getArguments());
         LockedCall cached = isFenced ? LockedCall.enter(call.getMethod()) : null;
+        boolean hasSucceeded = false;
         try {
-            return body.run();
+            Object result = body.run();
+            hasSucceeded = true;
+            return result;
         } catch (Throwable e) {
             if (cached != null) {
                 cached.fail();
@@ -34,17 +38,17 @@ record CallScope(EntityArguments entities, boolean isFenced) {
             if (cached != null) {
                 cached.exit();
             }
-            exit.run();
+            exit.accept(hasSucceeded);
         }
     }
 
     <T> Mono<T> around(MethodInvocation call, Mono<T> locked) {
-        Mono<T> scoped = locked.contextWrite(context -> entities.enter(context, call.getArguments()));
+        Mono<T> scoped = entities.around(call.getArguments(), locked);
         return isFenced ? LockedCall.around(call.getMethod(), scoped) : scoped;
     }
 
     <T> Flux<T> around(MethodInvocation call, Flux<T> locked) {
-        Flux<T> scoped = locked.contextWrite(context -> entities.enter(context, call.getArguments()));
+        Flux<T> scoped = entities.around(call.getArguments(), locked);
         return isFenced ? LockedCall.around(call.getMethod(), scoped) : scoped;
     }
 }
