@@ -3,15 +3,20 @@ package io.reactivelock.quarkus.internal;
 import io.quarkus.arc.ClientProxy;
 import io.quarkus.arc.InjectableBean;
 import jakarta.enterprise.context.ApplicationScoped;
+import jakarta.enterprise.context.ContextNotActiveException;
+import jakarta.enterprise.context.Dependent;
 import jakarta.enterprise.inject.Default;
 import jakarta.enterprise.inject.Instance;
 import jakarta.enterprise.inject.spi.Bean;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -24,7 +29,7 @@ record Datasource<T>(T pool, List<String> names) {
     static final String DEFAULT = "<default>";
 
     /**
-     * Returns each active pool once. It skips beans of a shorter scope, which only select or wrap a pool.
+     * Returns each active pool once. It skips beans of a shorter scope, which should only select or wrap a pool.
      *
      * @param unwrap returns the pool behind a bean
      */
@@ -40,6 +45,30 @@ record Datasource<T>(T pool, List<String> names) {
             }
         }
         return List.copyOf(found.values());
+    }
+
+    /** Throws for a {@code @Dependent} bean with a pool of its own, because each injection point gets another one. */
+    static <T> void requireShared(Instance<T> beans, UnaryOperator<T> unwrap, Settings settings) {
+        Set<T> shared = Collections.newSetFromMap(new IdentityHashMap<>());
+        all(beans, unwrap).forEach(datasource -> shared.add(datasource.pool()));
+        for (Instance.Handle<T> handle : beans.handles()) {
+            Bean<T> bean = handle.getBean();
+            Datasource<Bean<T>> produced = new Datasource<>(bean, List.of(nameOf(bean)));
+            if (isActive(bean)
+                    && bean.getScope() == Dependent.class
+                    && !produced.isExcluded(settings)
+                    && !selects(handle, pool -> shared.contains(unwrap.apply(pool)))) {
+                throw produced.invisible("its bean is @Dependent; make it @ApplicationScoped");
+            }
+        }
+    }
+
+    private static <T> boolean selects(Instance.Handle<T> handle, Predicate<T> isShared) {
+        try {
+            return isShared.test(ClientProxy.unwrap(handle.get()));
+        } catch (ContextNotActiveException perRequest) {
+            return true; // like a request-scoped bean
+        }
     }
 
     /** Returns whether there is one default bean, which Quarkus has not deactivated, as it does without a URL. */

@@ -1,11 +1,13 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.quarkus.Locked;
 import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.StartupChecks;
 import java.util.function.BiFunction;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.Loggers;
 
 /** The schema calls of a JDBC or Mutiny guard. */
 record GuardSchema(
@@ -13,6 +15,14 @@ record GuardSchema(
         Mono<Void> create,
         Mono<Void> restoreRoutines,
         BiFunction<String, String, Mono<Void>> enforce) {
+    /** The database of a test has no guard, but may share the application's settings. */
+    static final GuardSchema IN_MEMORY = new GuardSchema(
+            Mono.empty(),
+            Mono.empty(),
+            Mono.empty(),
+            (table, resource) -> Mono.fromRunnable(() -> Loggers.getLogger(Locked.class)
+                    .warn("The table {} is not enforced, because an in-memory database has no guard", table)));
+
     /**
      * Verifies first, so that a current schema needs no DDL privileges. A mistake is an {@link IllegalStateException},
      * and a database that cannot be reached is the guard's own exception.

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds the producers of objects with locked methods, which CDI does not intercept. A producer whose class injects such
- * a bean only chooses among beans, and an alternative is usually a test's mock.
+ * a bean only chooses among beans.
  */
 final class ProducerValidator {
     private final Set<Use> produced = new LinkedHashSet<>();
@@ -18,7 +18,7 @@ final class ProducerValidator {
     private record Use(String user, String lockedClass) {}
 
     void addProducer(BeanInfo producer) {
-        if (!producer.isAlternative()) {
+        if (!LockedExtension.isMock(producer)) {
             producer.types().forEach(type -> uses(producer, type).forEach(produced::add));
         }
     }

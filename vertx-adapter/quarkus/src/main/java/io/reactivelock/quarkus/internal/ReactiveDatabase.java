@@ -52,6 +52,7 @@ class ReactiveDatabase implements GuardedDatabase {
     @Override
     public Optional<GuardSchema> prepare() {
         if (usage.hasFencedMethod(true)) {
+            Datasource.requireShared(beans, UnaryOperator.identity(), settings);
             Datasource.all(beans, UnaryOperator.identity()).stream()
                     .filter(datasource -> !datasource.isExcluded(settings))
                     .forEach(ReactivePoolFence::install);

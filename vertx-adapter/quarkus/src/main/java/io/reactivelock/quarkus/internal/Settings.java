@@ -110,14 +110,14 @@ final class Settings {
         return key.replaceAll("[-._]", "").toLowerCase(Locale.ROOT);
     }
 
-    /** Returns whether a persistence unit has a schema for each tenant. The build fixes this setting. */
-    static boolean hasSchemaTenants(Config config) {
+    /** Returns whether a persistence unit has the given kind of multitenancy. The build fixes this setting. */
+    static boolean hasTenants(Config config, String kind) {
         return StreamSupport.stream(config.getPropertyNames().spliterator(), false)
                 .filter(key -> key.matches("quarkus\\.hibernate[-.]orm\\.(.+\\.)?multitenant"))
                 .anyMatch(key -> config.getOptionalValue(key, String.class)
                         .orElse("")
                         .strip()
-                        .equalsIgnoreCase("schema"));
+                        .equalsIgnoreCase(kind));
     }
 
     /** Returns any property of the application. */

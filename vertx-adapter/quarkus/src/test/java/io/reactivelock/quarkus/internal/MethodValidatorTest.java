@@ -164,6 +164,14 @@ class MethodValidatorTest {
     }
 
     @Test
+    void requiresJtaOfABlockingMethodBesideAReactiveDatasource() {
+        assertThat(errors(Blocking.class, Feature.JDBC, Feature.SQL_CLIENT, Feature.HIBERNATE_REACTIVE))
+                .singleElement()
+                .asString()
+                .contains("Blocking.sell:", "return a Uni");
+    }
+
+    @Test
     void acceptsFencedMethodsWithoutAnyDatasource() {
         assertThat(errors(Blocking.class)).isEmpty();
         assertThat(errors(WithoutPanache.class)).isEmpty();
