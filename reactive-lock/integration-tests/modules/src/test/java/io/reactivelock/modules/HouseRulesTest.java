@@ -214,6 +214,7 @@ class HouseRulesTest {
                 in("io.reactivelock.fencing"),
                 "io.reactivelock",
                 "io.reactivelock.fencing",
+                "io.reactivelock.fencing.internal.cleanup",
                 "io.reactivelock.fencing.internal.turns",
                 "javax.transaction.xa",
                 "reactor..",
