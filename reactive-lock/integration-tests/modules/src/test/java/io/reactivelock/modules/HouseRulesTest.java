@@ -331,6 +331,7 @@ class HouseRulesTest {
                 own,
                 "io.reactivelock",
                 "io.reactivelock.fencing",
+                "io.reactivelock.fencing.internal.cleanup",
                 "io.reactivelock.fencing.internal.turns",
                 "io.reactivelock.fencing.postgresql..",
                 "io.reactivelock.sql.internal..",
