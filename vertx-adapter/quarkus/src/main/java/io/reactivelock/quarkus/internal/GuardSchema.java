@@ -10,14 +10,9 @@ import reactor.core.publisher.Mono;
 import reactor.util.Loggers;
 
 /** The schema calls of a JDBC or Mutiny guard. */
-record GuardSchema(
-        Mono<Void> verify,
-        Mono<Void> create,
-        Mono<Void> restoreRoutines,
-        BiFunction<String, String, Mono<Void>> enforce) {
+record GuardSchema(Mono<Void> verify, Mono<Void> create, BiFunction<String, String, Mono<Void>> enforce) {
     /** The database of a test has no guard, but may share the application's settings. */
     static final GuardSchema IN_MEMORY = new GuardSchema(
-            Mono.empty(),
             Mono.empty(),
             Mono.empty(),
             (table, resource) -> Mono.fromRunnable(() -> Loggers.getLogger(Locked.class)
@@ -35,7 +30,7 @@ record GuardSchema(
         Mono<Void> verifyAgain = verify.onErrorMap(
                 GuardSchema::isPermanent,
                 e -> mistake("To replace the triggers of a table, list it under " + Settings.ENFORCE + "*", e));
-        return verify.thenReturn(settings.initializesSchema ? restoreRoutines.then(enforceAll) : enforceAll)
+        return verify.thenReturn(enforceAll)
                 .onErrorResume(
                         e -> Mono.just(repair(e, settings).then(enforceAll).then(verifyAgain)))
                 .flatMap(rest -> rest);

@@ -66,7 +66,6 @@ class ReactiveDatabase implements GuardedDatabase {
         return Optional.of(new GuardSchema(
                 offload(guard.verifySchema()),
                 offload(guard.createSchema()),
-                offload(guard.repairSchema()),
                 (table, resource) -> offload(guard.enforce(table, resource))));
     }
 

@@ -69,8 +69,6 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
 
     abstract Mono<Void> createSchema();
 
-    abstract Mono<Void> repairSchema();
-
     abstract Mono<Void> enforce(String table, String resource);
 
     /** Emits the guard for a fenced call, or completes empty if the pool gets none. */
@@ -163,7 +161,6 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
         // Enforcing a table replaces its broken triggers. Any others fail the check at the end of startup.
         Mono<Void> schema = createsSchema || isOptional
                 ? verifySchema()
-                        .then(createsSchema ? repairSchema() : Mono.empty())
                         .onErrorComplete(FailureReason.ENFORCED_TRIGGERS_BROKEN::isOf)
                         .onErrorResume(e -> createsSchema && SqlSchema.GUARD.isMissing(e), e -> createSchema())
                 : Mono.empty();

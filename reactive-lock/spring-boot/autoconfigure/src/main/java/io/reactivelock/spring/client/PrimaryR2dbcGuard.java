@@ -122,11 +122,6 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
     }
 
     @Override
-    Mono<Void> repairSchema() {
-        return call(R2dbcFencingGuard::repairSchema);
-    }
-
-    @Override
     Mono<Void> enforce(String table, String resource) {
         return call(guard -> guard.enforce(table, resource));
     }

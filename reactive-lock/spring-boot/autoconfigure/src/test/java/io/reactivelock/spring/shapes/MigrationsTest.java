@@ -23,13 +23,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.springframework.boot.test.system.CapturedOutput;
-import org.springframework.boot.test.system.OutputCaptureExtension;
 import org.springframework.context.support.GenericApplicationContext;
 
 /** The application's migration tool shares its pool, and meets a table that an earlier release has enforced. */
@@ -119,50 +115,6 @@ class MigrationsTest {
         });
 
         assertMigratedAndStillEnforced(site);
-    }
-
-    /** Leaves a trigger function without the exemption, as a restart of the previous release does. */
-    private static Site afterARestartOfThePreviousRelease() {
-        Site site = enforced(false);
-        site.execute("CREATE OR REPLACE FUNCTION fencing_guard_unfenced() RETURNS trigger LANGUAGE plpgsql"
-                + " AS $$BEGIN RAISE '" + REJECTION + "'; END$$");
-        return site;
-    }
-
-    private static void migrate(Site site) {
-        site.execute("SET application_name = fencing_guard_migration; " + Site.sale("strict", "new"));
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void startupRestoresTheExemptionUnlessDdlIsForbidden(TwoPools.Api api) {
-        Site site = afterARestartOfThePreviousRelease();
-
-        try (TwoPools never = new TwoPools()) {
-            never.start(api, site, site, TwoPools.Access.DEFAULT, "reactive-lock.initialize-schema=never");
-        }
-        assertThatThrownBy(() -> migrate(site)).hasMessageContaining(REJECTION);
-
-        try (TwoPools byDefault = new TwoPools()) {
-            byDefault.start(api, site, site, TwoPools.Access.DEFAULT);
-        }
-        migrate(site);
-        assertThat(site.sold("strict", "new")).isOne();
-    }
-
-    @Test
-    @ExtendWith(OutputCaptureExtension.class)
-    void startsIfTheUserMayNotRestoreTheExemption(CapturedOutput output) {
-        Site site = afterARestartOfThePreviousRelease();
-        String user = site.name() + "_user";
-        site.execute("CREATE ROLE " + user + " LOGIN PASSWORD 'secret'; GRANT ALL ON ALL TABLES IN SCHEMA public TO "
-                + user);
-
-        shop.start(beans -> addPool(beans, new Site(site.host(), site.port(), site.name(), user, "secret", false)));
-        shop.sales().locked("a", shop.sale("strict", "a"));
-
-        assertThat(site.sold("strict", "a")).isOne();
-        assertThat(output).contains("enforced tables reject migrations");
     }
 
     /** Boot lets Hibernate drop the tables of an embedded database unless a migration tool has that very pool. */
