@@ -4,6 +4,6 @@ import org.springframework.data.annotation.Id;
 import org.springframework.data.repository.reactive.ReactiveCrudRepository;
 
 /** Neither this repository nor its entity names a store. */
-interface Receipts extends ReactiveCrudRepository<Receipts.Receipt, Long> {
+public interface Receipts extends ReactiveCrudRepository<Receipts.Receipt, Long> {
     record Receipt(@Id Long id) {}
 }
