@@ -10,16 +10,16 @@ import reactor.util.context.ContextView;
  * which a hung database would otherwise fill without limit. Thread-safe. (G7)
  *
  * <p>The signal travels in the Context, because a cancellation would also reach the wrappers around the pool, which can
- * drop a connection that they are preparing. Only a source that can leave its queue safely listens to it.
+ * drop a connection that they are preparing. Each source decides whether it can leave its queue.
  */
 public final class Withdrawal {
-    private final Disposable.Swap leaveQueue = Disposables.swap();
+    private final Disposable.Composite listeners = Disposables.composite();
 
     /** Registers how a request leaves its queue, if its Context has a signal. Leaves at once if that has been sent. */
     public static void listen(ContextView context, Disposable leaveQueue) {
         Withdrawal withdrawal = context.getOrDefault(Withdrawal.class, null);
         if (withdrawal != null) {
-            withdrawal.leaveQueue.replace(leaveQueue);
+            withdrawal.listeners.add(leaveQueue);
         }
     }
 
@@ -30,6 +30,6 @@ public final class Withdrawal {
 
     /** Sends the signal. The request may then fail, never end, or still emit a connection, which must be released. */
     public void send() {
-        leaveQueue.dispose();
+        listeners.dispose();
     }
 }

@@ -82,7 +82,7 @@ class R2dbcConnectionTemplateTest {
     }
 
     @Test
-    @DisplayName("G7: a call leaves its pool's queue after a cancel or a timeout, but never cancels another factory")
+    @DisplayName("G7: a call leaves its pool's queue after a cancel or a timeout, but stays with another factory")
     void leavesOnlyThePoolsQueue() {
         R2dbcConnectionTemplate onPool = new R2dbcConnectionTemplate(new Pool(grant.asMono()), timeouts, timeouts);
         onPool.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
@@ -95,6 +95,37 @@ class R2dbcConnectionTemplateTest {
 
         template.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
         assertThat(grant.currentSubscriberCount()).isOne();
+    }
+
+    @Test
+    @DisplayName("G7: at most 1,000 ended calls stay with a wrapper, and its reply makes room for more")
+    void limitsTheRequestsThatStay() {
+        for (int round = 0; round < 2; round++) {
+            Sinks.One<Connection> wrapper = Sinks.one();
+            R2dbcConnectionTemplate onWrapper =
+                    new R2dbcConnectionTemplate(new Factory(wrapper.asMono()), timeouts, timeouts);
+            for (int call = 0; call < 1_500; call++) {
+                onWrapper.withConnection(borrowed -> reply.asMono()).subscribe().dispose();
+            }
+
+            // Other tests leave a few requests that never end.
+            assertThat(wrapper.currentSubscriberCount()).isBetween(900, 1_000);
+            wrapper.tryEmitError(new IllegalStateException("the database is down"));
+        }
+    }
+
+    @Test
+    @DisplayName("G7: a call leaves the queue of a fenced pool behind a router")
+    void leavesThePoolBehindARouter() {
+        Factory router =
+                new Factory(Mono.just("tenant").hide().flatMap(key -> PoolRequest.to(new Pool(grant.asMono()))));
+
+        new R2dbcConnectionTemplate(router, timeouts, timeouts)
+                .withConnection(borrowed -> reply.asMono())
+                .subscribe()
+                .dispose();
+
+        assertThat(grant.currentSubscriberCount()).isZero();
     }
 
     @Test
