@@ -17,8 +17,13 @@ public final class EntityConflictException extends OptimisticLockException {
         this(new StaleEntityException(type.getEntityName(), "lock '" + lock + "'", reason));
     }
 
-    private EntityConflictException(StaleEntityException cause) {
+    private EntityConflictException(RuntimeException cause) {
         super(cause.getMessage(), cause);
+    }
+
+    /** Wraps a conflict for a commit, whose failure Hibernate 6 replaces with its cause. Spring translates only ours. */
+    static EntityConflictException forCommit(OptimisticLockException conflict) {
+        return new EntityConflictException(conflict);
     }
 
     static String otherValue(String property) {
