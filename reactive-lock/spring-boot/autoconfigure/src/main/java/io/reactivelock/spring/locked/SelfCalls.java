@@ -5,6 +5,7 @@ import static io.reactivelock.spring.locked.ValueTracker.UNKNOWN;
 import static org.springframework.asm.Opcodes.ACC_ABSTRACT;
 import static org.springframework.asm.Opcodes.ACC_BRIDGE;
 import static org.springframework.asm.Opcodes.ACC_FINAL;
+import static org.springframework.asm.Opcodes.ACC_INTERFACE;
 import static org.springframework.asm.Opcodes.ACC_PRIVATE;
 import static org.springframework.asm.Opcodes.ACC_PROTECTED;
 import static org.springframework.asm.Opcodes.ACC_STATIC;
@@ -88,9 +89,15 @@ final class SelfCalls {
                 .toList();
     }
 
-    /** A private or protected method that the bean never calls is a callback, such as {@code @PostConstruct}. */
+    /**
+     * A private or protected method that the bean never calls is a callback, such as {@code @PostConstruct}. A default
+     * method of the JDK or Spring, such as {@code Consumer.andThen}, is inherited whether or not anybody calls it.
+     */
     private boolean isEntry(Code code, boolean isSubclassed) {
-        return !(isSubclassed && code.has(ACC_FINAL) && !code.has(ACC_PRIVATE))
+        boolean isLibraryDefault = (code.file().getAccess() & ACC_INTERFACE) != 0
+                && code.file().getClassName().matches("(java|org/springframework)/.*");
+        return !isLibraryDefault
+                && !(isSubclassed && code.has(ACC_FINAL) && !code.has(ACC_PRIVATE))
                 && !(code.has(ACC_PRIVATE | ACC_PROTECTED) && called.contains(code));
     }
 

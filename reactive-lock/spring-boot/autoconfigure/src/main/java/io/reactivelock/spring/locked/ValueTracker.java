@@ -51,6 +51,10 @@ final class ValueTracker extends MethodVisitor implements Opcodes {
     private final Listener listener;
     private final Map<Label, Frame> jumps = new HashMap<>();
     private final Map<Label, List<Label>> handlers = new HashMap<>();
+
+    /** The variables that a suspending Kotlin function saves in its continuation, and restores when it resumes. */
+    private final Map<String, Integer> saved = new HashMap<>();
+
     private Frame frame = new Frame(new HashMap<>(), new ArrayList<>());
     private boolean fallsThrough = true;
 
@@ -119,9 +123,12 @@ final class ValueTracker extends MethodVisitor implements Opcodes {
     @Override
     public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
         Type type = Type.getType(descriptor);
-        pop((opcode == PUTFIELD || opcode == PUTSTATIC ? type.getSize() : 0) + (opcode >= GETFIELD ? 1 : 0));
+        int stored = pop(opcode == PUTFIELD || opcode == PUTSTATIC ? type.getSize() : 0);
+        pop(opcode >= GETFIELD ? 1 : 0);
         if (opcode == GETFIELD || opcode == GETSTATIC) {
-            push(listener.holdsBean(name, type) ? BEAN : UNKNOWN, type.getSize());
+            push(listener.holdsBean(name, type) ? BEAN : saved.getOrDefault(name, UNKNOWN), type.getSize());
+        } else if (name.matches("[LIJ]\\$\\d+")) {
+            saved.put(name, stored);
         }
     }
 

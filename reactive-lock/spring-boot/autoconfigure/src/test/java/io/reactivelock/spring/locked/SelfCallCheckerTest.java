@@ -6,6 +6,7 @@ import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.Locked;
 import jakarta.annotation.PostConstruct;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -160,7 +161,8 @@ class SelfCallCheckerTest {
                 CallsUnderAnotherLock.class,
                 CallsWithoutFencing.class,
                 CallsForAnotherKey.class,
-                CallsALeadersMethod.class
+                CallsALeadersMethod.class,
+                CallsAfterASuspension.class
             })
     void rejectsACallThroughThis(Class<?> bean) {
         LockedContexts.withLocks()
@@ -237,8 +239,15 @@ class SelfCallCheckerTest {
         }
     }
 
+    static class Listener implements Consumer<String> {
+        @Override
+        @Locked("item:#{#sku}")
+        public void accept(String sku) {}
+    }
+
     @ParameterizedTest
-    @ValueSource(classes = {Correct.class, Overriding.class, WholeType.class})
+    @ValueSource(
+            classes = {Correct.class, Overriding.class, WholeType.class, Listener.class, LockedAcrossASuspension.class})
     void acceptsCallsThatHaveTheirLock(Class<?> bean) {
         LockedContexts.withLocks()
                 .withBean(bean)
