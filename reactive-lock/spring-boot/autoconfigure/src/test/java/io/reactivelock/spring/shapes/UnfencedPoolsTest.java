@@ -10,6 +10,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.ConnectionFactoryMetadata;
 import io.r2dbc.spi.ConnectionMetadata;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.spring.locked.AdvanceLog;
 import io.reactivelock.spring.shapes.TwoPools.Access;
 import io.reactivelock.spring.shapes.TwoPools.Api;
 import io.reactivelock.spring.shapes.UnfencedMethodsTest.Reactive;
@@ -151,6 +152,25 @@ class UnfencedPoolsTest {
                         .block(PATIENCE))
                 .hasStackTraceContaining("is stale");
 
+        assertThat(main.sold("strict", sku)).isOne();
+        assertThat(main.sold("plain", sku)).isZero();
+    }
+
+    @Test
+    void fencesAnR2dbcPoolUnderTheGuardOfAnotherStore() {
+        R2dbcShop reactive = twoPools.r2dbc;
+        reactive.start(beans -> {
+            R2dbcShop.primary(beans, () -> reactive.pool(main));
+            beans.registerBean(AdvanceLog.class, AdvanceLog::new, bean -> bean.setPrimary(true));
+        });
+
+        reactive.sales().locked(sku, reactive.sale("strict", sku)).block(PATIENCE);
+        assertThatThrownBy(() -> reactive.sales()
+                        .locked(sku, reactive.staleSale(main, sku))
+                        .block(PATIENCE))
+                .hasStackTraceContaining("is stale");
+
+        assertThat(reactive.context().getBean(AdvanceLog.class).advanced).hasSize(2);
         assertThat(main.sold("strict", sku)).isOne();
         assertThat(main.sold("plain", sku)).isZero();
     }

@@ -8,6 +8,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.internal.aop.GuardResolver;
+import io.reactivelock.spring.internal.aop.PoolVisibility;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -63,7 +64,8 @@ interface LeaderFences {
 
         @Override
         public Mono<Void> advance(Lease lease) {
-            return guards.concatMap(guard -> guard.advance(lease.name(), lease.token()))
+            return guards.concatMap(
+                            guard -> guard.advance(lease.name(), lease.token()).then(PoolVisibility.mark(guard, lease)))
                     .then();
         }
 
