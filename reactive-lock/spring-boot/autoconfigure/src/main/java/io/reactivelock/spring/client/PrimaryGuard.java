@@ -225,6 +225,14 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
     }
 
     @Override
+    public final void restore() {
+        if (isRequired && isUsed) {
+            setUp.invalidate();
+            prepare();
+        }
+    }
+
+    @Override
     public final void destroy() {
         retries.dispose();
     }

@@ -1,5 +1,6 @@
 package io.reactivelock.spring.migration;
 
+import io.reactivelock.spring.internal.databases.GuardSchema;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
@@ -8,6 +9,7 @@ import org.flywaydb.core.api.callback.BaseCallback;
 import org.flywaydb.core.api.callback.Context;
 import org.flywaydb.core.api.callback.Event;
 import org.flywaydb.core.api.configuration.Configuration;
+import org.flywaydb.core.api.output.MigrateResult;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.util.ObjectUtils;
@@ -24,11 +26,31 @@ record FlywayPostProcessor(ConfigurableListableBeanFactory beans) implements Bea
         // Boot lets Hibernate recreate an embedded database, unless it finds that same DataSource in a Flyway bean.
         return source == null || !MigrationDataSource.mayBeNeededFor(source)
                 ? bean
-                : Flyway.configure(configuration.getClassLoader())
-                        .configuration(configuration)
-                        .dataSource(new MigrationDataSource(source, beans))
-                        .callbacks(ObjectUtils.addObjectToArray(configuration.getCallbacks(), new MarkRestorer()))
-                        .load();
+                : new RestoringFlyway(
+                        Flyway.configure(configuration.getClassLoader())
+                                .configuration(configuration)
+                                .dataSource(new MigrationDataSource(source, beans))
+                                .callbacks(
+                                        ObjectUtils.addObjectToArray(configuration.getCallbacks(), new MarkRestorer())),
+                        beans);
+    }
+
+    /** A migration may follow a clean, and an injected guard does not create its schema again. */
+    static class RestoringFlyway extends Flyway {
+        private final ConfigurableListableBeanFactory beans;
+
+        RestoringFlyway(Configuration configuration, ConfigurableListableBeanFactory beans) {
+            super(configuration);
+            this.beans = beans;
+        }
+
+        /** A callback would run while Flyway holds the pool's connections. */
+        @Override
+        public MigrateResult migrate() {
+            MigrateResult result = super.migrate();
+            GuardSchema.in(beans).forEach(GuardSchema::restore);
+            return result;
+        }
     }
 
     /** On MySQL, Flyway clears all user variables before each migration. */

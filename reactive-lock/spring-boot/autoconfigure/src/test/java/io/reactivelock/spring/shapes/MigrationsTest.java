@@ -168,6 +168,7 @@ class MigrationsTest {
         flyway.clean();
         flyway.migrate();
 
+        assertThat(site.hasGuard()).isTrue();
         shop.sales().locked("a", shop.sale("item", "a"));
         assertThatThrownBy(shop.sale("item", "a")::run).hasStackTraceContaining(REJECTION);
         assertThat(site.sold("item", "a")).isOne();

@@ -35,6 +35,9 @@ public interface GuardSchema {
     /** Verifies the schema now, and creates it if necessary. Does nothing if the application has not used it. */
     Mono<Void> repair();
 
+    /** Repeats {@link #prepare} if the application injects the guard or enforces a table, which cannot wait for a call. */
+    void restore();
+
     /** Returns the beans that exist already, so it never blocks. */
     static List<GuardSchema> in(ConfigurableListableBeanFactory beans) {
         return Stream.of(JDBC, R2DBC)
