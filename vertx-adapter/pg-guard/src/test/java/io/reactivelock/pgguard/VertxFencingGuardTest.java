@@ -2,9 +2,12 @@ package io.reactivelock.pgguard;
 
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.LeaseLostException;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -90,6 +93,48 @@ class VertxFencingGuardTest {
     void close() {
         proxy.close();
         await(vertx.close());
+    }
+
+    enum LockedWrite {
+        LOCK_AND_WRITE,
+        LOCK_ALL_AND_WRITE,
+        WRITE_UNDER_WITH_LOCK
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void aCloseKeepsTheLocksUntilTheTransactionsCallbackHasEnded(LockedWrite form) { // C13
+        InMemoryLockBackend store = InMemoryLockBackend.create();
+        LockClient engine =
+                LockClient.create(store, LockClientOptions.defaults().disposeTimeout(PATIENCE));
+        VertxLockClient locks = VertxLockClient.create(vertx, engine);
+        VertxLockClient next = VertxLockClient.create(vertx, store);
+        List<LockRequest> requests = Stream.generate(
+                        () -> LockRequest.of(Database.resource()).leaseTime(PATIENCE))
+                .limit(form == LockedWrite.LOCK_ALL_AND_WRITE ? 2 : 1)
+                .toList();
+        Promise<Void> begun = Promise.promise();
+        Promise<Void> callback = Promise.promise();
+        Function<SqlConnection, Future<Void>> work = connection -> {
+            begun.complete();
+            return callback.future();
+        };
+        Future<Void> call = switch (form) {
+            case LOCK_AND_WRITE -> guard.lockAndWrite(locks, requests.get(0), work);
+            case LOCK_ALL_AND_WRITE -> guard.lockAllAndWrite(locks, requests, work);
+            case WRITE_UNDER_WITH_LOCK -> guard.withLock(locks, requests.get(0), lease -> guard.write(lease, work));
+        };
+        await(begun.future());
+
+        Future<Void> closed = locks.close();
+
+        assertThatThrownBy(() -> await(call)).isInstanceOf(LeaseLostException.class);
+        await(only.query("SELECT 1").execute()); // the rollback has returned the only connection
+        requests.forEach(request -> assertThat(await(next.tryAcquire(request))).isEmpty());
+        callback.complete();
+        await(closed);
+        requests.forEach(request -> assertThat(await(next.tryAcquire(request))).isPresent());
+        engine.close().block(PATIENCE);
     }
 
     @Test
