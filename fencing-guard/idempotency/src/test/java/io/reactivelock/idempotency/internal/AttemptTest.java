@@ -104,6 +104,14 @@ class AttemptTest {
         assertThat(replay.removed()).isEmpty();
     }
 
+    @Test
+    @DisplayName("R4: the users behind Spring Security's anonymous principal are anonymous too")
+    void separatesTheUsersOfTheAnonymousPrincipal() {
+        String stored = stored(sentBy("anonymousUser", "order-1", "X-Api-Key", "alice"));
+
+        assertProblem(sentBy("anonymousUser", "order-1", "X-Api-Key", "bob").replay(stored), 422, "other credentials");
+    }
+
     @ParameterizedTest
     @DisplayName("R4: a retry may change other headers, and also its credentials if it has a caller or a UUID")
     @CsvSource({
