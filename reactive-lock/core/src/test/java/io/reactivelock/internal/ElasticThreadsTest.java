@@ -3,6 +3,7 @@ package io.reactivelock.internal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedTransferQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.Assertions;
@@ -50,6 +51,12 @@ class ElasticThreadsTest {
             threads.execute(done::countDown);
         }
         assertThat(done.await(PATIENCE, TimeUnit.SECONDS)).isTrue();
+    }
+
+    /** The race in its timed poll is too rare for a test, and newer JDKs do not have it. */
+    @Test
+    void avoidsTheQueueInWhichAnIdleThreadSpinsOnJava17() {
+        assertThat(threads).extracting("threads.queue").isNotInstanceOf(LinkedTransferQueue.class);
     }
 
     @Test
