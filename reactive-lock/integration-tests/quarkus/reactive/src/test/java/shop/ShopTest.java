@@ -123,6 +123,22 @@ class ShopTest {
         assertThat(sold(sku)).isEqualTo(2);
     }
 
+    /** The second statement starts on a root context, as in an observer of the startup. */
+    @Test
+    void chainsUnlockedStatementsOutsideARequest() {
+        add("date");
+        String update = "UPDATE item SET sold = sold + 1 WHERE sku = 'date'";
+
+        await(pool.query(update).execute().chain(() -> pool.query(update).execute()));
+
+        assertThat(sold("date")).isEqualTo(2);
+    }
+
+    @Test
+    void answersAKeyThatCannotBeALockNameWith400() {
+        assertThat(post("/sell/" + "x".repeat(2_000)).join().statusCode()).isEqualTo(400);
+    }
+
     @Test
     void failsIfATransactionInsideTheMethodHasRolledBack() {
         add("plum");

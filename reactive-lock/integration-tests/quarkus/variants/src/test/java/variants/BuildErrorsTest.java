@@ -24,6 +24,7 @@ class BuildErrorsTest {
                     .hasStackTraceContaining("Api.declared: the method must belong to a class")
                     .hasStackTraceContaining("Subclass.sell overrides a locked method")
                     .hasStackTraceContaining("Importer has no effect on an object that a producer creates")
+                    .hasStackTraceContaining("CsvExporter has no effect on an object that a producer creates")
                     .hasStackTraceContaining("does not use the application's MutinyLockClient")
                     .hasStackTraceContaining("WholeClass: only methods can be locked"));
 
@@ -71,7 +72,22 @@ class BuildErrorsTest {
         void run() {}
     }
 
+    interface Exporter {
+        void run();
+    }
+
+    static class CsvExporter implements Exporter {
+        @Override
+        @Locked(value = "a", fenced = false)
+        public void run() {}
+    }
+
     static class Producers {
+        @Produces
+        Exporter exporter() {
+            return new CsvExporter();
+        }
+
         @Produces
         Importer importer() {
             return new Importer();

@@ -2,10 +2,10 @@ package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.pgguard.internal.ConnectionOwner;
 import io.smallrye.mutiny.Uni;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
+import io.vertx.core.impl.ContextInternal;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Transaction;
@@ -46,9 +46,11 @@ final class JoinedTransaction {
         });
     }
 
+    /** Quarkus forbids the local data of a root context, on which unlocked code may use a pool. */
     static @Nullable JoinedTransaction current() {
-        Context context = Vertx.currentContext();
-        return context == null ? null : context.getLocal(JoinedTransaction.class);
+        return Vertx.currentContext() instanceof ContextInternal context && context.isDuplicate()
+                ? context.getLocal(JoinedTransaction.class)
+                : null;
     }
 
     /** Returns the transaction's connection for one borrower, or null if it belongs to another pool. */

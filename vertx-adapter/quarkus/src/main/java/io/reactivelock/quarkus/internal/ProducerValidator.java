@@ -1,9 +1,13 @@
 package io.reactivelock.quarkus.internal;
 
 import jakarta.enterprise.inject.build.compatible.spi.BeanInfo;
+import jakarta.enterprise.lang.model.declarations.ClassInfo;
 import jakarta.enterprise.lang.model.types.Type;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -15,12 +19,34 @@ final class ProducerValidator {
     private final Set<Use> produced = new LinkedHashSet<>();
     private final Set<Use> injected = new HashSet<>();
 
+    /** The classes of the producers, by the name of each type that they produce. */
+    private final Map<String, Set<String>> producersByType = new HashMap<>();
+
     private record Use(String user, String lockedClass) {}
 
     void addProducer(BeanInfo producer) {
         if (!LockedExtension.isMock(producer)) {
-            producer.types().forEach(type -> uses(producer, type).forEach(produced::add));
+            for (Type type : producer.types()) {
+                uses(producer, type).forEach(produced::add);
+                declaration(type)
+                        .ifPresent(declared -> producersByType
+                                .computeIfAbsent(declared.name(), name -> new LinkedHashSet<>())
+                                .add(producer.declaringClass().name()));
+            }
         }
+    }
+
+    /** Adds a class with locked methods that is no bean, because a producer of its supertype can hide it. */
+    void addPlainClass(Class<?> locked) {
+        supertypes(locked)
+                .flatMap(type -> producersByType.getOrDefault(type.getName(), Set.of()).stream())
+                .forEach(producer -> produced.add(new Use(producer, locked.getName())));
+    }
+
+    private static Stream<Class<?>> supertypes(Class<?> type) {
+        return Stream.concat(Stream.ofNullable(type.getSuperclass()), Stream.of(type.getInterfaces()))
+                .filter(parent -> parent != Object.class)
+                .flatMap(parent -> Stream.concat(Stream.of(parent), supertypes(parent)));
     }
 
     void addInjectionPoints(BeanInfo bean) {
@@ -42,10 +68,13 @@ final class ProducerValidator {
     }
 
     private static Stream<Use> uses(BeanInfo bean, Type type) {
+        return declaration(type).stream()
+                .flatMap(LockedExtension::classesWithLocks)
+                .map(name -> new Use(bean.declaringClass().name(), name));
+    }
+
+    private static Optional<ClassInfo> declaration(Type type) {
         Type raw = type.isParameterizedType() ? type.asParameterizedType().genericClass() : type;
-        return raw.isClass()
-                ? LockedExtension.classesWithLocks(raw.asClass().declaration())
-                        .map(name -> new Use(bean.declaringClass().name(), name))
-                : Stream.empty();
+        return raw.isClass() ? Optional.of(raw.asClass().declaration()) : Optional.empty();
     }
 }
