@@ -13,7 +13,7 @@ public class Tests {
         SummaryGeneratingListener results = new SummaryGeneratingListener();
         LauncherFactory.create().execute(LauncherDiscoveryRequestBuilder.request()
                 .selectors(DiscoverySelectors.selectPackage("shop"),
-                        DiscoverySelectors.selectPackage("io.reactivelock.spring.shapes"))
+                        DiscoverySelectors.selectPackage("io.reactivelock.spring"))
                 .build(), results);
         TestExecutionSummary summary = results.getSummary();
         summary.printFailuresTo(new PrintWriter(System.out, true), 12);

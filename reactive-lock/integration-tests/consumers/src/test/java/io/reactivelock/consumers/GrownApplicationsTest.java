@@ -31,7 +31,11 @@ class GrownApplicationsTest {
     private static final Path OWN = Path.of("src", "test", "applications");
     private static final Path SHAPES = Release.checkout()
             .resolve("reactive-lock/spring-boot/autoconfigure/src/test/java/io/reactivelock/spring/shapes");
+    private static final Path ENTITIES = SHAPES.resolveSibling("entities");
     private static final Path CORE = Release.checkout().resolve("reactive-lock/core/src/test/java/io/reactivelock");
+    private static final String FLOWS =
+            "EntityFlowsTest AllFlows AssociationFlows LoadFlows OverwriteFlows PropertyFlows"
+                    + " Flow Model Rows Shop EnhancingClassLoader";
     private static final String BOOT = "org.springframework.boot:spring-boot-starter-";
     private static final String OURS = "io.reactivelock:%s:" + System.getProperty("consumers.version");
 
@@ -114,6 +118,8 @@ class GrownApplicationsTest {
             return Stream.of(
                             files(CORE, "Waiting"),
                             files(SHAPES, "Site Applications " + shapes),
+                            // The module's own build runs these flows on Hibernate 7.
+                            isJdbc && isBoot3() ? files(ENTITIES, FLOWS) : Stream.<Path>empty(),
                             files(OWN, "Tests " + own))
                     .flatMap(each -> each)
                     .toList();
