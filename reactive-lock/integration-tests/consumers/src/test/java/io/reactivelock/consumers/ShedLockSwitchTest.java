@@ -57,7 +57,7 @@ class ShedLockSwitchTest {
                 .isNotEmpty()
                 .allMatch(
                         jar -> jar.matches(
-                                "(reactive-lock|fencing-guard|reactor-core|reactor-pool|reactive-streams|r2dbc-spi|jspecify)-.*"));
+                                "(reactive-lock|fencing-guard|reactor-core|reactor-pool|reactive-streams|r2dbc-spi|jspecify|nanojson)-.*"));
     }
 
     private static List<String> jars(String project) throws IOException {
