@@ -111,14 +111,18 @@ class MongoGuardFaultTest {
     }
 
     @Test
-    @DisplayName("A12: an advance has an unknown outcome if its repeat after a step-down is rejected")
-    void reportsARejectedRepeatAsUnknown() {
+    @DisplayName("A12: an advance fails as transient if its repeat after a step-down is rejected")
+    void reportsARejectedRepeatAsTransient() {
         Document validated = Document.parse("{create: 'validated', validator: {required: {$exists: true}}}");
         Mono.from(client.getDatabase("shop").runCommand(validated)).block(PATIENCE);
         interruptNextUpdate();
 
-        assertUnknown(MongoFencingGuard.create(client.getDatabase("shop").getCollection("validated"))
-                .advance(item, token));
+        Mono<Void> advance = MongoFencingGuard.create(client.getDatabase("shop").getCollection("validated"))
+                .advance(item, token);
+
+        assertThatThrownBy(() -> advance.block(PATIENCE))
+                .isInstanceOfSatisfying(
+                        FencingGuardException.class, e -> assertThat(e.kind()).isEqualTo(Kind.TRANSIENT));
     }
 
     @ParameterizedTest

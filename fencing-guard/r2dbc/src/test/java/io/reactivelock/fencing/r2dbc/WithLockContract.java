@@ -126,11 +126,12 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
         try (TcpProxy proxy = proxy()) {
             GuardSubject pausing = behind(proxy, 2).with(PATIENT.idleInTransactionTimeout(Duration.ofHours(1)));
             Sinks.Empty<Void> paused = Sinks.empty();
+            Sinks.Empty<Void> resumed = Sinks.empty();
             Mono<Void> pause = Mono.fromRunnable(() -> {
                         proxy.holdRequests();
                         paused.tryEmitEmpty();
                     })
-                    .then(Mono.never());
+                    .then(resumed.asMono());
             GuardSession own = begin(pausing, READ_COMMITTED);
 
             await(pausing.highestToken(name)); // a holder waits for a connection only for the time of its lease
@@ -150,6 +151,7 @@ public abstract class WithLockContract<D extends GuardDatabase> extends GuardCon
             await(guard.advance(name, Database.token(1_000)));
             holder.dispose();
             proxy.heal();
+            resumed.tryEmitEmpty().orThrow(); // on Vert.x, the lock stays until the work has ended
             if (transactionOfItsOwn) {
                 failure(own.commit());
             }
