@@ -11,7 +11,8 @@
  *       are {@code FixedPeriods} or {@code CronPeriods}, say to which period a trigger belongs.
  *   <li>{@code ScheduledJob.run} drives a trigger for reactive work, and {@code BlockingJob} for blocking work.
  *       {@code JobMethod} adds what an annotated method needs: a name for the log, and a graceful shutdown.
- *   <li>{@code PeriodClaim} records the period in the lock store, and {@code RetryWindow} limits the retries.
+ *   <li>{@code PeriodClaim} records the period in the lock store, and {@code Retries} repeat what fails, for as long
+ *       as the {@code RetryWindow} is open.
  *   <li>{@code LastRun} and {@code JobStatus} report to operators. Like the claim, they use the store's {@code Notes}.
  * </ul>
  *
@@ -30,7 +31,7 @@
  * return their thread to the scheduler ({@code JobRetries}), whereas those of Quarkus keep their worker thread.
  *
  * <p>If an annotation sets {@code holdAtLeast}, half of that time replaces the 70 seconds, because an instance that
- * records no periods may have run the job and left only its hold. {@code RetryWindow.length} also has the limit for a
+ * records no periods may have run the job and left only its hold. {@code RetryWindow} also has the limit for a
  * {@code LockedJob} on a store without notes.
  *
  * <h2>An outage of the database</h2>
