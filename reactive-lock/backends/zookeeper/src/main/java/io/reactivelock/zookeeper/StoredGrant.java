@@ -11,14 +11,21 @@ import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
 /**
- * The first node of a lock and its token, as another client reads them.
+ * The holder of a lock and its token, as an operator's client reads them. The holder owns the first node of the queue.
+ *
+ * <p>A token is normally the ID of the transaction that first created the node. If the holder needs a higher one, it
+ * stores a <em>raised token</em> in a separate node of the lock, and replaces the data of its own node by a
+ * <em>mark</em>. A node that moves to another session is created again, with the ID of its first transaction as data.
+ *
+ * <p>A revocation replaces the node by a <em>stand-in</em>: a node that no client holds, with the same token and the
+ * same place in the queue. It keeps the lock taken until the revoked holder must have stopped.
  *
  * @param queue the lock's queue, which is not empty
- * @param token the highest token that the first node's holder can have. Each successor's token is higher
- * @param text the data that gives a stand-in the same token and the same rank
+ * @param token the highest token that the holder can have. Each successor's token is higher
+ * @param standInData the data for a stand-in: the mark, or else the ID of the node's first transaction
  * @param tokenVersion the version of the raised token's node, or -1 if there is no such node
  */
-record StoredGrant(String lockName, LockQueue queue, long token, String text, int tokenVersion) {
+record StoredGrant(String lockName, LockQueue queue, long token, String standInData, int tokenVersion) {
     /** A busy lock can change hands between any two reads, so the repeats need a limit. */
     private static final int REPEATS = 10;
 
@@ -39,7 +46,7 @@ record StoredGrant(String lockName, LockQueue queue, long token, String text, in
     private static Mono<StoredGrant> read(Requests requests, String lockName, LockQueue queue) {
         LockNode first = queue.nodes().get(0);
         return requests.read(first.path(lockName), false)
-                // A mark can be newer than the listing, which then lacks the raised token.
+                // The holder may have raised its token since the queue was listed. Only the mark then shows that.
                 .flatMap(data -> new LockTokens(requests)
                         .stored(lockName, queue.raised() || data.isMarked())
                         .map(raised -> new StoredGrant(
@@ -50,11 +57,12 @@ record StoredGrant(String lockName, LockQueue queue, long token, String text, in
                                 raised.version())));
     }
 
-    /** A marked node may have been moved, so its czxid says nothing. A later move also erases the mark. */
     private static long token(LockNode node, Requests.Data data, LockTokens.Stored raised) {
         if (data.isMarked()) {
             return raised.token();
         }
+        // A move erases the mark, so the raised token may still be this holder's. Comparing the stand-ins also matches
+        // a holder that has been revoked.
         boolean own = raised.version() >= 0
                 && LockNode.standIn(Holder.parse(raised.holder())).equals(LockNode.standIn(node.holder()));
         return own ? Math.max(raised.token(), data.transaction()) : data.transaction();

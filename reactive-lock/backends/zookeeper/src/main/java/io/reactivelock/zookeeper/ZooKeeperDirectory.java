@@ -140,7 +140,8 @@ final class ZooKeeperDirectory implements LockDirectory, LockListing {
     private static Mono<Boolean> replace(Requests keeper, StoredGrant grant) {
         String token = LockQueue.token(grant.lockName());
         return keeper.catchUp()
-                .then(keeper.replace(grant.path(), grant.standInPath(), grant.text(), token, grant.tokenVersion()))
+                .then(keeper.replace(
+                        grant.path(), grant.standInPath(), grant.standInData(), token, grant.tokenVersion()))
                 .onErrorReturn(ZooKeeperDirectory::isOutdated, false);
     }
 
