@@ -2,6 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.pgguard.internal.ConnectionOwner;
 import io.smallrye.mutiny.Uni;
+import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.Vertx;
@@ -48,7 +49,8 @@ final class JoinedTransaction {
 
     /** Quarkus forbids the local data of a root context, on which unlocked code may use a pool. */
     static @Nullable JoinedTransaction current() {
-        return Vertx.currentContext() instanceof ContextInternal context && context.isDuplicate()
+        Context context = Vertx.currentContext();
+        return context instanceof ContextInternal internal && internal.isDuplicate()
                 ? context.getLocal(JoinedTransaction.class)
                 : null;
     }
