@@ -22,6 +22,12 @@ public final class LogCapture extends TestLogger implements AfterEachCallback {
         Loggers.useCustomLoggers(name -> name.startsWith("io.reactivelock") && name.endsWith(suffix) ? this : others);
     }
 
+    /** Omits the stack trace, which a {@link TestLogger} would print among the warnings. */
+    @Override
+    public void debug(String message, Throwable error) {
+        debug(message + " - " + error);
+    }
+
     @Override
     public void afterEach(ExtensionContext context) {
         Loggers.resetLoggerFactory();
