@@ -15,21 +15,23 @@ import reactor.util.retry.Retry;
  *
  * <p>A token is normally the ID of the transaction that first created the node. If the holder needs a higher one, it
  * stores a <em>raised token</em> in a separate node of the lock, and replaces the data of its own node by a
- * <em>mark</em>. A node that moves to another session is created again, with the ID of its first transaction as data.
+ * <em>mark</em>. A client has one session for waiters and one for held locks. A node <em>moves</em> between them by
+ * being created again, with the ID of its first transaction as data.
  *
  * <p>A revocation replaces the node by a <em>stand-in</em>: a node that no client holds, with the same token and the
  * same place in the queue. It keeps the lock taken until the revoked holder must have stopped.
  *
  * @param queue the lock's queue, which is not empty
- * @param token the highest token that the holder can have. Each successor's token is higher
+ * @param token the holder's token so far. A holder that has just come first may still raise it
  * @param standInData the data for a stand-in: the mark, or else the ID of the node's first transaction
- * @param tokenVersion the version of the raised token's node, or -1 if there is no such node
+ * @param tokenVersion the version of the raised token's node, which a revocation requires to be unchanged, or -1 if
+ *     there is no such node
  */
 record StoredGrant(String lockName, LockQueue queue, long token, String standInData, int tokenVersion) {
     /** A busy lock can change hands between any two reads, so the repeats need a limit. */
     private static final int REPEATS = 10;
 
-    /** Reads the grant. Emits nothing for a free lock. Fails with a {@link NoNodeException} if no holder stays. */
+    /** Reads the grant. Emits nothing for a free lock. Fails if the holder changes during every repeat. */
     static Mono<StoredGrant> read(Requests requests, String lockName) {
         return new QueueOrder(requests)
                 .read(lockName)
@@ -80,6 +82,7 @@ record StoredGrant(String lockName, LockQueue queue, long token, String standInD
         return node().standIn().path(lockName);
     }
 
+    /** A stand-in is its own stand-in. */
     boolean isRevoked() {
         return node().equals(node().standIn());
     }

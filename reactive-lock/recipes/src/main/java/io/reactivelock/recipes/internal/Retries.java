@@ -14,8 +14,8 @@ import reactor.util.retry.Retry;
 /**
  * The retries of one scheduled call of a job. Thread-safe. (I14)
  *
- * <p>There is one rule: once the call has had a failure, it goes on only while its {@link RetryWindow} is open, and
- * then ends with its last failure. {@link #requireTimeFor} applies that rule.
+ * <p>Once the call has had a failure, it begins another attempt, or repeats a request to the store, only while its
+ * {@link RetryWindow} is open. After that, it ends with its last failure.
  */
 final class Retries {
     private static final Duration MAX_PAUSE_IN_WORK = Duration.ofSeconds(1);
@@ -24,7 +24,10 @@ final class Retries {
     private final RetryWindow window;
     private volatile @Nullable Throwable lastFailure;
 
-    /** @param earlierFailure that of the run which this call repeats, so that a held lock does not skip the call */
+    /**
+     * @param earlierFailure the failure of the run that this call repeats, as for {@code @Retryable}. Such a call is
+     *     retrying from its start, so it waits for a held lock and is not skipped
+     */
     Retries(ScheduledJob job, RetryWindow window, @Nullable Throwable earlierFailure) {
         this.job = job;
         this.window = window;
@@ -66,7 +69,7 @@ final class Retries {
                 .then(Mono.fromRunnable(this::requireOpen));
     }
 
-    /** Repeats an idempotent call after transient failures. A lost lease is passed on, since it needs a new attempt. */
+    /** Repeats an idempotent request after transient failures. A lost lease is passed on: it needs a new attempt. */
     <T> Mono<T> retry(Supplier<Mono<T>> call) {
         return Mono.defer(call)
                 .retryWhen(Retry.from(

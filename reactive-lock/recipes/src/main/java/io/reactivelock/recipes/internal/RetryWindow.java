@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
  * Says how much time one scheduled call of a job, a {@link JobTrigger}, has left for its {@link Retries}. It limits
  * only retries: a call without a failure may be arbitrarily late. Thread-safe. (I14)
  *
- * <p>The window closes when its countdown has run out, one pause before the job's next period, or at shutdown.
- * The countdown starts with the call, and its length depends on what prevents a second run of the period:
+ * <p>The window closes at the first of three moments: when its countdown has run out, shortly before the job's next
+ * period, or at shutdown. The countdown starts with the call, and its length depends on what prevents a second run:
  *
  * <pre>
  * job                            | a second run is prevented by | the countdown lasts
  * -------------------------------+------------------------------+---------------------------------------------------
  * an ordinary one                | the period's record          | the wait time and two lease times, 70 s by default
- * LockedJob on a store that has  | the minimum hold of the lock | half of that hold, but at least the wait time
- *   no notes for a record        |                              |
+ * LockedJob with permits, or on  | the minimum hold of the lock | half of that hold, but at least the wait time
+ *   a store that keeps no notes  |                              |
  * an annotation with holdAtLeast | that hold, on an instance    | half of that hold, and no event extends it
  *                                |   that records no periods    |
  * </pre>
@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Of the two lease times, one is for an outage. The other lets a <em>lost grant</em> expire: if the store grants the
  * lock but its reply is lost, the lock stays held for a lease time. The unused half of a hold covers clock skew.
  *
- * <p>Waiting for a lost grant may leave too little time for what follows, so two events restart the countdown:
+ * <p>Waiting for a lost grant may leave too little time for what follows, so two events restart the countdown: the
+ * start of the claim, and another lost reply directly after that wait.
  *
  * <pre>
  * event          | condition                                | the countdown
