@@ -24,7 +24,7 @@ public final class LogCapture extends TestLogger implements AfterEachCallback {
 
     /** Omits the stack trace, which a {@link TestLogger} would print among the warnings. */
     @Override
-    public void debug(String message, Throwable error) {
+    public synchronized void debug(String message, Throwable error) {
         debug(message + " - " + error);
     }
 
