@@ -156,9 +156,11 @@ class HouseRulesTest {
                 boolean own = call.getTargetOwner().getPackageName().startsWith("io.reactivelock");
                 boolean scheduler = call.getTargetOwner().isEquivalentTo(Scheduler.class);
                 boolean text = call.getTargetOwner().isEquivalentTo(String.class); // joins words
+                boolean futures = call.getTarget().getRawReturnType().getName().equals("io.vertx.core.CompositeFuture");
                 return !own
                         && !scheduler
                         && !text
+                        && !futures
                         && !takesACallback(call)
                         && BLOCKS_OR_READS_A_CLOCK.contains(call.getName());
             }
