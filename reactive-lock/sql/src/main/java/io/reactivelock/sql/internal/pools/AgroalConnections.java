@@ -9,6 +9,7 @@ import io.reactivelock.shared.internal.ForeignType;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicReferenceFieldUpdater;
 import javax.sql.XAConnection;
 import org.jspecify.annotations.Nullable;
 
@@ -18,17 +19,17 @@ import org.jspecify.annotations.Nullable;
  * Agroal passes to a borrower or an interceptor.
  */
 public final class AgroalConnections {
-    private static final String STATE = "io.agroal.pool.ConnectionHandler$State";
-
     private static final ForeignType WRAPPER_TYPE = named("io.agroal.pool.wrapper.ConnectionWrapper");
     private static final ForeignMember GET_HANDLER = method(WRAPPER_TYPE, "getHandler");
 
     private static final ForeignType HANDLER_TYPE = named("io.agroal.pool.ConnectionHandler");
     private static final ForeignMember CONNECTION = field(HANDLER_TYPE, "connection");
     private static final ForeignMember SOURCE = field(HANDLER_TYPE, "xaConnection");
-    private static final ForeignMember CHANGE_STATE = method(HANDLER_TYPE, "setState", STATE, STATE);
-    private static final ForeignMember CHECKED_OUT = field(named(STATE), "CHECKED_OUT");
-    private static final ForeignMember FLUSH = field(named(STATE), "FLUSH");
+    private static final ForeignMember STATE_UPDATER = field(HANDLER_TYPE, "stateUpdater");
+
+    private static final ForeignType STATE_TYPE = named("io.agroal.pool.ConnectionHandler$State");
+    private static final ForeignMember CHECKED_OUT = field(STATE_TYPE, "CHECKED_OUT");
+    private static final ForeignMember FLUSH = field(STATE_TYPE, "FLUSH");
 
     /** The source of a connection without XA. Unlike a driver's, it always returns the same connection. */
     private static final ForeignType ADAPTOR_TYPE = named("io.agroal.pool.util.XAConnectionAdaptor");
@@ -65,8 +66,11 @@ public final class AgroalConnections {
     }
 
     /** Marks the handler only while it is checked out. A marked idle one would stay in the pool unused forever. */
+    @SuppressWarnings("unchecked")
     static void flush(Object handler) throws ReflectiveOperationException {
-        CHANGE_STATE.call(handler, CHECKED_OUT.callFrom(handler.getClass()), FLUSH.callFrom(handler.getClass()));
+        Class<?> type = handler.getClass();
+        var state = (AtomicReferenceFieldUpdater<Object, Object>) Objects.requireNonNull(STATE_UPDATER.callFrom(type));
+        state.compareAndSet(handler, CHECKED_OUT.callFrom(type), FLUSH.callFrom(type));
     }
 
     private static Object handler(Connection handle) throws ReflectiveOperationException {
