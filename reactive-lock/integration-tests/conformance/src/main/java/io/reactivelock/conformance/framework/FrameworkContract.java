@@ -109,11 +109,11 @@ public abstract class FrameworkContract {
 
     @Scenario(Guarantee.INVALID_LEASE_TIME)
     void reportsALeaseTimeThatTheStoreRejectsAtStartup() {
-
         Application shop = start("reactive-lock.defaults.lease-time=48h");
 
         assertThat(shop.isRunning()).isFalse();
-        assertThat(shop.log()).contains("Warehouse.", "the lease time with this backend must be between");
+        // The message names the first locked method that the framework has found.
+        assertThat(shop.log()).containsPattern("[A-Z]\\w+\\.\\w+.*: the lease time with this backend must be between");
     }
 
     @Scenario(Guarantee.JOB_OUTAGE)
