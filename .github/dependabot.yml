@@ -12,10 +12,6 @@ updates:
         patterns: ['org.apache.maven.plugins*', 'org.codehaus.mojo*', 'com.diffplug*', 'org.cyclonedx*']
       tests:
         patterns: ['org.junit*', 'org.assertj*', 'com.tngtech*', 'org.testcontainers*', 'io.zonky*']
-    ignore:
-      # newer ones do not run on JDK 17, which the build supports
-      - dependency-name: com.google.errorprone:error_prone_core
-        versions: ['>2.42.0']
   - package-ecosystem: github-actions
     directory: /
     schedule:

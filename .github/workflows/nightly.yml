@@ -43,13 +43,13 @@ jobs:
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
           cache: maven
       # this part ends with docs/site/build
       - if: matrix.part == 'release'
         uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: '20'
+          node-version: '26'
           cache: npm
           cache-dependency-path: docs/site/package-lock.json
       - run: REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6) .ci/fetch >> "$GITHUB_ENV"
@@ -173,7 +173,7 @@ jobs:
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
           cache: maven
       # .ci/mariadb checks Debian's signatures when it fetches a version
       - if: contains(matrix.run, 'MariaDB')

@@ -15,15 +15,8 @@ concurrency:
 
 jobs:
   verify:
-    name: verify on JDK ${{ matrix.java }}
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    strategy:
-      # a failure on one JDK says nothing about the other
-      fail-fast: false
-      matrix:
-        # the oldest that is supported, and the newest with long support
-        java: ['17', '25']
     steps:
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -32,14 +25,14 @@ jobs:
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
-          java-version: ${{ matrix.java }}
+          java-version: '25'
           cache: maven
       # the newest supported etcd, in place of Ubuntu's
       - run: REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6) .ci/run
       - if: failure()
         uses: actions/upload-artifact@043fb46d1a93c77aae656e7c1c64a875d1fc6a0a # v7.0.1
         with:
-          name: test-reports-${{ matrix.java }}
+          name: test-reports
           path: '**/surefire-reports/'
           retention-days: 7
 
@@ -59,7 +52,7 @@ jobs:
       - uses: actions/setup-java@b6effb05e454b25005698d916606bdc6ffcbf961 # v5.7.0
         with:
           distribution: temurin
-          java-version: '17'
+          java-version: '25'
           cache: maven
       # the embedded Redis for Windows is version 5, and the locks need 6.2
       - if: runner.os == 'Windows'

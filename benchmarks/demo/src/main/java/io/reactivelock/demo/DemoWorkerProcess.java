@@ -65,12 +65,8 @@ final class DemoWorkerProcess implements AutoCloseable {
     }
 
     private static ProcessBuilder command(int number) {
-        Jvm jvm = Jvm.running(DemoWorker.class)
-                .options(MARK + number, "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
-        if (Runtime.version().feature() >= 24) {
-            jvm = jvm.options("--enable-native-access=ALL-UNNAMED");
-        }
-        return jvm.command();
+        return Jvm.running(DemoWorker.class)
+                .options(MARK + number, "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1").options("--enable-native-access=ALL-UNNAMED").command();
     }
 
     /** Returns the number shown in messages. */

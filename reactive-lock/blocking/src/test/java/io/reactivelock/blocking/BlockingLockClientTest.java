@@ -253,9 +253,7 @@ class BlockingLockClientTest {
 
     @Test
     void everyWaiterAcquiresWhenWaitersOutnumberCarrierThreads() throws Exception { // G1
-        assumeTrue(Runtime.version().feature() >= 21, "virtual threads need Java 21");
-        ExecutorService threads = (ExecutorService)
-                Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         int waiters = 1_000;
         CountDownLatch started = new CountDownLatch(waiters);
         List<Future<Long>> tokens = new ArrayList<>();

@@ -30,7 +30,6 @@ final class ElasticThreads implements Executor {
      */
     ElasticThreads(Scheduler timer) {
         this.timer = timer;
-        // A LinkedTransferQueue would need no lock, but on JDK 17 its timed poll can spin forever (JDK-8301341).
         threads = new ThreadPoolExecutor(
                 USUAL, MAX, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), ElasticThreads::thread);
         threads.allowCoreThreadTimeOut(true);

@@ -53,12 +53,6 @@ class ElasticThreadsTest {
         assertThat(done.await(PATIENCE, TimeUnit.SECONDS)).isTrue();
     }
 
-    /** The race in its timed poll is too rare for a test, and newer JDKs do not have it. */
-    @Test
-    void avoidsTheQueueInWhichAnIdleThreadSpinsOnJava17() {
-        assertThat(threads).extracting("threads.queue").isNotInstanceOf(LinkedTransferQueue.class);
-    }
-
     @Test
     void rejectsTasksAfterClose() {
         threads.close();

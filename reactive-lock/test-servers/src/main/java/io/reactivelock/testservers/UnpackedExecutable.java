@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
  * descriptor, and keeps it for a moment. After one run has succeeded, no such process is left.
  */
 final class UnpackedExecutable {
-    /** ETXTBSY, as Java 17 and Java 25 report it. The text after the number depends on the locale. */
-    private static final Pattern BUSY = Pattern.compile("error(=|: )26\\b");
+    /** ETXTBSY. The text after the number depends on the locale. */
+    private static final Pattern BUSY = Pattern.compile("error: 26\\b");
 
     /** Each attempt starts a process, so a slow machine waits longer. */
     private static final int ATTEMPTS = 50_000;

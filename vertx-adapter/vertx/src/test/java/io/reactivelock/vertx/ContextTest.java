@@ -111,10 +111,6 @@ class ContextTest {
     }
 
     static Stream<ThreadingModel> models() {
-        if (Runtime.version().feature() < 21) {
-            System.out.println("Not tested on JDK " + Runtime.version().feature() + ": verticles on virtual threads");
-            return Stream.of(ThreadingModel.EVENT_LOOP, ThreadingModel.WORKER);
-        }
         return Stream.of(ThreadingModel.EVENT_LOOP, ThreadingModel.WORKER, ThreadingModel.VIRTUAL_THREAD);
     }
 

@@ -37,22 +37,12 @@ final class JdbcTarget implements Target {
     private final JdbcFencingGuard guard;
 
     JdbcTarget(Database database, LockClient locks) {
-        this.threads = database.pair().hasVirtualThreads() ? virtualThreads() : Scene.THREADS;
+        this.threads = database.pair().hasVirtualThreads() ? Executors.newVirtualThreadPerTaskExecutor() : Scene.THREADS;
         this.locks = BlockingLockClient.create(locks);
         pool.setJdbcUrl(database.jdbcUrl());
         pool.setMaximumPoolSize(1);
         pool.setConnectionTimeout(Patience.LEASE.toMillis());
         this.guard = JdbcFencingGuard.create(pool, Patience.OPTIONS);
-    }
-
-    private static Executor virtualThreads() {
-        assumeTrue(Runtime.version().feature() >= 21, "virtual threads need Java 21");
-        try {
-            return (Executor)
-                    Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-        } catch (ReflectiveOperationException e) {
-            throw new LinkageError("Java 21 has this method", e);
-        }
     }
 
     /** The body of a lock. */

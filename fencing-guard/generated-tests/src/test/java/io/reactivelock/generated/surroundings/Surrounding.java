@@ -244,7 +244,7 @@ enum Surrounding {
     BUSY_CARRIERS {
         @Override
         Executor holderThreads() {
-            return Threads.virtual();
+            return Threads.VIRTUAL;
         }
 
         @Override

@@ -15,18 +15,9 @@ final class Threads {
         thread.start();
     };
 
-    private Threads() {}
+    static final Executor VIRTUAL = Thread::startVirtualThread;
 
-    /** Skips the test on a Java that has no virtual threads. */
-    static Executor virtual() {
-        assumeTrue(Runtime.version().feature() >= 21, "virtual threads need Java 21");
-        try {
-            return (Executor)
-                    Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
-        } catch (ReflectiveOperationException e) {
-            throw new LinkageError("Java 21 has this method", e);
-        }
-    }
+    private Threads() {}
 
     /** Keeps all other virtual threads of the JVM from running, for a time from now. It uses no processor. */
     static void occupyCarriers(Duration time) {
@@ -35,8 +26,7 @@ final class Threads {
                 "jdk.virtualThreadScheduler.parallelism", Runtime.getRuntime().availableProcessors());
         for (int i = 0; i < carriers; i++) {
             // The walker calls its function from native code, which pins a virtual thread to its carrier.
-            virtual()
-                    .execute(() -> StackWalker.getInstance().walk(frames -> {
+            VIRTUAL.execute(() -> StackWalker.getInstance().walk(frames -> {
                         while (end - System.nanoTime() > 0) {
                             LockSupport.parkNanos(end - System.nanoTime());
                         }

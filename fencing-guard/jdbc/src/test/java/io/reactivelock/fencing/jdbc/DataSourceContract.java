@@ -96,11 +96,8 @@ abstract class DataSourceContract {
         PLATFORM,
         VIRTUAL;
 
-        <T> Future<T> start(Callable<T> task) throws ReflectiveOperationException {
-            assumeTrue(this == PLATFORM || Runtime.version().feature() >= 21, "virtual threads need Java 21");
-            String factory = this == PLATFORM ? "newSingleThreadExecutor" : "newVirtualThreadPerTaskExecutor";
-            ExecutorService thread =
-                    (ExecutorService) Executors.class.getMethod(factory).invoke(null);
+        <T> Future<T> start(Callable<T> task) {
+ExecutorService thread = this == PLATFORM ? Executors.newSingleThreadExecutor() : Executors.newVirtualThreadPerTaskExecutor();
             Future<T> result = thread.submit(task);
             thread.shutdown();
             return result;

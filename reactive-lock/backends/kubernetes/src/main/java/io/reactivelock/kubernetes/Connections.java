@@ -130,9 +130,15 @@ final class Connections {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
     }
 
-    /** Java 17 cannot close an HTTP client. The garbage collector closes one that nothing refers to. */
     void close() {
-        threads.disposeGracefully().subscribe(); // no interrupt: the caller may run on one of them
-        client = null;
+        // No interrupt, because the caller may run on one of the threads.
+        threads.disposeGracefully().doOnSuccess(_ -> shutDownClient()).subscribe();
+    }
+
+    private void shutDownClient() {
+        HttpClient last = client;
+        if (last != null) {
+            last.shutdown();
+        }
     }
 }

@@ -66,7 +66,7 @@ class CommonPoolTest {
                 wait.apply(reply).call();
                 return waiting.getAndSet(false);
             });
-            // While one thread is blocked, Java 17's pool misses a task that arrives as the other becomes idle.
+            // While one thread is blocked, the pool can miss a task that arrives as the other becomes idle.
             waitUntil(() -> ForkJoinPool.commonPool().getActiveThreadCount() == 1);
             ForkJoinPool.commonPool().execute(call);
             Thread thread = waiter.get();

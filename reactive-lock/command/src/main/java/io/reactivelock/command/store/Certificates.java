@@ -140,9 +140,7 @@ public record Certificates(TrustManager trust, @Nullable KeyManager keys) {
             throw new IOException("the key is encrypted; add sslpassword");
         }
         EncryptedPrivateKeyInfo info = new EncryptedPrivateKeyInfo(content);
-        // Java 17 has the cipher's name only in the parameters.
-        String name =
-                info.getAlgName().equals("PBES2") ? info.getAlgParameters().toString() : info.getAlgName();
+        String name = info.getAlgName();
         Cipher cipher = Cipher.getInstance(name);
         cipher.init(
                 Cipher.DECRYPT_MODE,

@@ -85,7 +85,7 @@ final class Program {
                         "-no-stdlib",
                         "-no-reflect",
                         "-jvm-target",
-                        "17",
+                        "25",
                         "-classpath",
                         classPath,
                         "-d",

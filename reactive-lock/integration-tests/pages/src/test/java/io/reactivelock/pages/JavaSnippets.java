@@ -115,14 +115,14 @@ final class JavaSnippets {
     private static List<String> parse(StandardJavaFileManager files, Source source) throws IOException {
         DiagnosticCollector<JavaFileObject> said = new DiagnosticCollector<>();
         // --release would open the JDK's old signatures for each snippet, which the parser does not need
-        task(files, said, List.of(source), "-source", "17", "-Xlint:-options").parse();
+        task(files, said, List.of(source), "-source", "25", "-Xlint:-options").parse();
         return problems(said);
     }
 
     private static List<String> analyze(StandardJavaFileManager files, Iterable<Source> sources, String lint)
             throws IOException {
         DiagnosticCollector<JavaFileObject> said = new DiagnosticCollector<>();
-        task(files, said, sources, "--release", "17", lint).analyze();
+        task(files, said, sources, "--release", "25", lint).analyze();
         return problems(said);
     }
 

@@ -36,7 +36,7 @@ final class KotlinSnippets {
                             "-no-stdlib",
                             "-no-reflect",
                             "-jvm-target",
-                            "17",
+                            "25",
                             "-classpath",
                             classPath(),
                             "-d",

@@ -39,7 +39,7 @@ public final class JavaProgram {
      * @throws IllegalStateException with the errors of the compiler
      */
     public static void javac(List<Path> sources, List<String> paths, Path classes) {
-        List<String> arguments = new ArrayList<>(List.of("--release", "17", "-encoding", "UTF-8", "-proc:none"));
+        List<String> arguments = new ArrayList<>(List.of("--release", "25", "-encoding", "UTF-8", "-proc:none"));
         arguments.addAll(List.of("-parameters", "-d", classes.toString()));
         arguments.addAll(paths);
         sources.forEach(source -> arguments.add(source.toString()));

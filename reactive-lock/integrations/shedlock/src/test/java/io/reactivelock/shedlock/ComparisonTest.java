@@ -145,12 +145,7 @@ class ComparisonTest {
 
     @Test
     void runOneJobAtATimeInPoolsAndOnVirtualThreads() throws Exception {
-        List<ExecutorService> pools = new ArrayList<>(List.of(Executors.newWorkStealingPool(4)));
-        pools.add((ExecutorService) Executors.class
-                .getMethod(ThreadsTest.executors()
-                        .reduce((platform, virtual) -> virtual)
-                        .orElseThrow())
-                .invoke(null));
+        List<ExecutorService> pools = List.of(Executors.newWorkStealingPool(4), Executors.newVirtualThreadPerTaskExecutor());
         AtomicInteger inside = new AtomicInteger();
         for (ExecutorService pool : pools) {
             List<Callable<Integer>> jobs = new ArrayList<>();

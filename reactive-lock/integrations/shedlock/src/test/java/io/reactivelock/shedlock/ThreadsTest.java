@@ -25,6 +25,7 @@ import java.util.stream.Stream;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -68,21 +69,15 @@ class ThreadsTest {
         assertThatIllegalStateException().isThrownBy(ReactiveLockProvider::currentLease);
     }
 
-    static Stream<String> executors() {
-        if (Runtime.version().feature() < 21) {
-            System.out.println("Not tested on JDK " + Runtime.version().feature() + ": ShedLock on virtual threads");
-            return Stream.of("newCachedThreadPool");
-        }
-        return Stream.of("newCachedThreadPool", "newVirtualThreadPerTaskExecutor");
-    }
+    static Stream<Named<ExecutorService>> executors() {
+return Stream.of(Named.of("platform threads", Executors.newCachedThreadPool()), Named.of("virtual threads", Executors.newVirtualThreadPerTaskExecutor()));
+}
 
     @ParameterizedTest
     @MethodSource("executors")
     @DisplayName("can all wait at once, and each finds its own lease")
-    void manyThreadsCanWaitAtOnce(String factory) throws Exception {
+    void manyThreadsCanWaitAtOnce(ExecutorService threads) throws Exception {
         int jobs = 300; // more than the 256 carriers of virtual threads
-        ExecutorService threads =
-                (ExecutorService) Executors.class.getMethod(factory).invoke(null);
         network.always(LockOperation.TRY_ACQUIRE, LockFault.delayReply(ofMillis(1)));
         List<Future<String>> names = new ArrayList<>();
         for (int i = 0; i < jobs; i++) {

@@ -237,10 +237,10 @@ abstract class OnStore {
     }
 
     @Test
-    @DisplayName("loses no update of many threads, which are virtual from JDK 21")
+    @DisplayName("loses no update of many virtual threads")
     void losesNoUpdateOfManyThreads() throws Exception {
         int[] counter = {0};
-        ExecutorService threads = virtualThreads();
+        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
         try {
             List<Future<?>> updates = new ArrayList<>();
             for (int i = 0; i < 60; i++) {
@@ -260,15 +260,6 @@ abstract class OnStore {
         }
         assertThat(counter[0]).isEqualTo(60);
         assertThat(first.keysInUse() + second.keysInUse()).isZero();
-    }
-
-    static ExecutorService virtualThreads() throws ReflectiveOperationException {
-        if (Runtime.version().feature() < 21) {
-            System.out.println("Not tested on JDK " + Runtime.version().feature() + ": a registry on virtual threads");
-            return Executors.newCachedThreadPool();
-        }
-        return (ExecutorService)
-                Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
     }
 
     @Test

@@ -119,7 +119,6 @@ class LeaderShutdownTest {
     }
 
     @Test
-    @EnabledForJreRange(min = JRE.JAVA_21, disabledReason = "virtual threads need Java 21")
     void withVirtualThreads() {
         assertGracefulShutdown(Blocking.class, VIRTUAL);
         assertGracefulShutdown(Blocking.class, VIRTUAL, AWAIT, SHORT_PHASE);
