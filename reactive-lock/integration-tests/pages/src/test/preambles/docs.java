@@ -4,6 +4,7 @@ import com.hazelcast.core.HazelcastInstance;
 import com.mongodb.reactivestreams.client.MongoCollection;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import io.grpc.ManagedChannel;

@@ -151,10 +151,10 @@ final class SpanChecker {
             }
         }
         List<HistoryEntry.Granted> byArrival =
-                sorted(ofResource, Comparator.comparing(HistoryEntry.Granted::handedOut));
+                sorted(ofResource, Comparator.comparingLong(HistoryEntry.Granted::handedOut));
         int arrived = 0;
         HistoryEntry.@Nullable Granted highest = null;
-        for (HistoryEntry.Granted grant : sorted(ofResource, Comparator.comparing(HistoryEntry.Granted::asked))) {
+        for (HistoryEntry.Granted grant : sorted(ofResource, Comparator.comparingLong(HistoryEntry.Granted::asked))) {
             for (; byArrival.get(arrived).handedOut() < grant.asked(); arrived++) {
                 HistoryEntry.Granted earlier = byArrival.get(arrived);
                 if (highest == null || earlier.token().value() > highest.token().value()) {
@@ -172,7 +172,7 @@ final class SpanChecker {
 
     private void checkBeliefs(List<HistoryEntry.Believed> ofResource) {
         HistoryEntry.@Nullable Believed longest = null;
-        for (HistoryEntry.Believed belief : sorted(ofResource, Comparator.comparing(HistoryEntry.Believed::from))) {
+        for (HistoryEntry.Believed belief : sorted(ofResource, Comparator.comparingLong(HistoryEntry.Believed::from))) {
             if (longest != null && belief.from() < longest.until()) {
                 report(
                         HistoryRule.ONE_BELIEVER,

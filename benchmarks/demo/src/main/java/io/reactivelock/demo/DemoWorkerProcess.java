@@ -66,7 +66,9 @@ final class DemoWorkerProcess implements AutoCloseable {
 
     private static ProcessBuilder command(int number) {
         return Jvm.running(DemoWorker.class)
-                .options(MARK + number, "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1").options("--enable-native-access=ALL-UNNAMED").command();
+                .options(MARK + number, "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
+                .options("--enable-native-access=ALL-UNNAMED")
+                .command();
     }
 
     /** Returns the number shown in messages. */

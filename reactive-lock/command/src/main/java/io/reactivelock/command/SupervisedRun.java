@@ -111,7 +111,7 @@ final class SupervisedRun {
             ChildProcess program = options.program().startStopped(session, lease, id, terminal);
             boolean ended = false;
             try {
-                var unused = program.exit().thenRun(inbox::wake);
+                var _ = program.exit().thenRun(inbox::wake);
                 watchdog.adopt(program.handle().pid());
                 try (SignalRelay relay = new SignalRelay(inbox, watchdog, program, session)) {
                     watch(program, watchdog, relay);

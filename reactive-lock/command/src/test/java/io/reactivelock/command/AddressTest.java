@@ -140,7 +140,11 @@ class AddressTest {
 
         assertThat(List.of(uri.getHost(), uri.getPort(), uri.getDatabase(), uri.getClientName(), uri.getTimeout()))
                 .isEqualTo(List.of("redis_1", 7000, 3, "job", Duration.ofSeconds(2)));
-        assertThat(uri.getCredentialsProvider().resolveCredentials().block().getPassword())
+        assertThat(uri.getCredentialsProviderAsync()
+                        .resolveCredentialsAsync()
+                        .toCompletableFuture()
+                        .join()
+                        .getPassword())
                 .isEqualTo("a+b^{c@".toCharArray());
     }
 

@@ -59,7 +59,7 @@ final class Call {
                 new PrintStream(out, true, UTF_8),
                 new PrintStream(err, true, UTF_8),
                 environment);
-        var unused = code.completeAsync(() -> command.applyAsInt(terminal), task -> new Thread(task, "rlock").start());
+        var _ = code.completeAsync(() -> command.applyAsInt(terminal), task -> new Thread(task, "rlock").start());
         return this;
     }
 

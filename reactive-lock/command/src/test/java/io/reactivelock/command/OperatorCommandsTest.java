@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.LockClient;
@@ -63,7 +64,7 @@ class OperatorCommandsTest {
     static void open() {
         client = RedisClient.create(REDIS.server().uri());
         backend = RedisLockBackend.create(client);
-        guard = RedisFencingGuard.create(client.connect().reactive());
+        guard = RedisFencingGuard.create(client.connect().commands(RedisReactiveCommands.factory()));
     }
 
     @AfterAll

@@ -68,14 +68,12 @@ final class BackendSignals {
     }
 
     private void onWait(WaitSignal signal) {
-        if (signal instanceof WaitSignal.HandOff handOff) {
-            route(seats, handOff.holder(), lock -> lock.onHandOff(handOff.holder()));
-        } else if (signal instanceof WaitSignal.Turn turn) {
-            route(seats, turn.holder(), lock -> lock.onTurn(turn.holder()));
-        } else if (signal instanceof WaitSignal.Contended contended) {
-            route(grants, contended.holder(), lock -> lock.onContended(contended.holder()));
-        } else {
-            onHeartbeat(signal);
+        switch (signal) {
+            case WaitSignal.HandOff handOff -> route(seats, handOff.holder(), lock -> lock.onHandOff(handOff.holder()));
+            case WaitSignal.Turn turn -> route(seats, turn.holder(), lock -> lock.onTurn(turn.holder()));
+            case WaitSignal.Contended contended ->
+                route(grants, contended.holder(), lock -> lock.onContended(contended.holder()));
+            default -> onHeartbeat(signal);
         }
     }
 

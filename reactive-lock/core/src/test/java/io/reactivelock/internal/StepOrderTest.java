@@ -147,7 +147,7 @@ class StepOrderTest {
 
         void note(String call) {
             calls.add(call);
-            long[] thread = {Thread.currentThread().getId()};
+            long[] thread = {Thread.currentThread().threadId()};
             Stream.of(ManagementFactory.getThreadMXBean()
                             .getThreadInfo(thread, true, false)[0]
                             .getLockedMonitors())

@@ -1,6 +1,7 @@
 import com.azure.storage.blob.*;
 import com.azure.storage.common.policy.*;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.LockClient;
 import io.reactivelock.azureblob.BlobLockBackend;

@@ -23,6 +23,6 @@ public final class Orphans {
         Path pidFile = Files.writeString(directory.resolve("pid"), process.pid() + "\n");
         Reaper reaper = Reaper.of(pidFile, "KILL", directory);
         // The watchdog ends with the process, because another process can get its id later.
-        var unused = process.onExit().thenRun(reaper::close);
+        var _ = process.onExit().thenRun(reaper::close);
     }
 }

@@ -232,7 +232,7 @@ public final class RedisSentinel implements AutoCloseable {
                 return List.of(); // an unreachable server could be a master
             }
         }
-        return masters;
+        return List.copyOf(masters);
     }
 
     private void awaitReplicas(int master) {

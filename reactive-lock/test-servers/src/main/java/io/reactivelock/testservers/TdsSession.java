@@ -100,7 +100,7 @@ final class TdsSession {
             take(body, type == TdsReply.NVARCHAR ? TdsReply.COLLATION.length : 0);
             values.putIfAbsent(name, take(body, type == TdsReply.INTEGER ? body.get() : body.getShort()));
         }
-        return values;
+        return Map.copyOf(values);
     }
 
     void answer(TdsReply reply) throws IOException {

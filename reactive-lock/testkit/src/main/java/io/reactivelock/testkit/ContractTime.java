@@ -38,7 +38,7 @@ public interface ContractTime {
     /** Returns real time, for a real server and clients with their default threads. */
     static ContractTime real() {
         return new ContractTime() {
-            /** Long enough for a busy machine, and shorter than the leases that must outlast a wait. */
+            // Long enough for a busy machine, and shorter than the leases that must outlast a wait.
             private static final Duration LIMIT = Duration.ofSeconds(100);
 
             @Override

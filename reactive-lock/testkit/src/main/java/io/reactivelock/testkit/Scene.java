@@ -68,7 +68,7 @@ final class Scene implements AutoCloseable {
         clock = new SkippingClock(steady);
         backend = source.backend();
         LockBackend server = new OpenBackend(backend) {
-            /** Keeps skips from the backend, which may time the leases of others, as a server does. */
+            // Keeps skips from the backend, which may time the leases of others, as a server does.
             @Override
             public void start(Scheduler scheduler) {
                 super.start(scheduler instanceof SkippingClock ? steady : scheduler);

@@ -24,26 +24,23 @@ final class Refusal extends RuntimeException {
     }
 
     static Refusal of(@Nullable Throwable failure) {
-        if (failure instanceof Refusal refusal) {
-            return refusal;
-        } else if (failure instanceof LockTimeoutException) {
-            return new Refusal(503, "the item is locked by another purchase");
-        } else if (failure instanceof StaleTokenException) {
-            return new Refusal(409, "a later purchase took over the lock; nothing was written");
-        } else if (failure instanceof LeaseLostException) {
-            // the transaction may be committing, so only a read shows the outcome
-            return new Refusal(503, "the lock was lost; check whether the purchase succeeded before you retry");
-        } else if (failure instanceof LockClientDisposedException) {
-            return new Refusal(503, "the server is shutting down");
-        } else if (failure instanceof LockBackendException trouble && trouble.isTransient()) {
-            return new Refusal(503, "the lock backend is unreachable");
-        } else if (failure instanceof FencingGuardException trouble && trouble.isOutcomeUnknown()) {
-            return new Refusal(500, "the outcome is unknown; check the purchase before you retry");
-        } else if (failure instanceof FencingGuardException trouble && trouble.isTransient()) {
-            return new Refusal(503, "the database is unreachable");
-        } else if (failure instanceof IllegalArgumentException) {
-            return new Refusal(400, "invalid SKU");
-        }
-        return new Refusal(500, "internal server error");
+        return switch (failure) {
+            case Refusal refusal -> refusal;
+            case LockTimeoutException _ -> new Refusal(503, "the item is locked by another purchase");
+            case StaleTokenException _ -> new Refusal(409, "a later purchase took over the lock; nothing was written");
+            // The transaction may be committing, so only a read shows the outcome.
+            case LeaseLostException _ ->
+                new Refusal(503, "the lock was lost; check whether the purchase succeeded before you retry");
+            case LockClientDisposedException _ -> new Refusal(503, "the server is shutting down");
+            case LockBackendException trouble
+            when trouble.isTransient() -> new Refusal(503, "the lock backend is unreachable");
+            case FencingGuardException trouble
+            when trouble.isOutcomeUnknown() ->
+                new Refusal(500, "the outcome is unknown; check the purchase before you retry");
+            case FencingGuardException trouble
+            when trouble.isTransient() -> new Refusal(503, "the database is unreachable");
+            case IllegalArgumentException _ -> new Refusal(400, "invalid SKU");
+            case null, default -> new Refusal(500, "internal server error");
+        };
     }
 }

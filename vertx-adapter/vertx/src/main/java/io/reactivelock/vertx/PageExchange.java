@@ -87,7 +87,7 @@ final class PageExchange {
             response.setChunked(true);
             reply.stream().subscribe(new Updates());
         } else {
-            var unused = response.end(reply.body()); // a failure means that the browser has left
+            var _ = response.end(reply.body()); // a failure means that the browser has left
         }
     }
 
@@ -103,7 +103,7 @@ final class PageExchange {
         if (!response.headWritten()) {
             response.setStatusCode(status).putHeader(HttpHeaders.CONTENT_TYPE, "text/plain; charset=utf-8");
         }
-        var unused = response.end(sentence);
+        var _ = response.end(sentence);
     }
 
     /** The browser may have left, or a timeout handler may have answered. */
@@ -136,7 +136,7 @@ final class PageExchange {
         protected void hookOnComplete() {
             context.runOnContext(now -> {
                 if (!isOver()) {
-                    var unused = response.end();
+                    var _ = response.end();
                 }
             });
         }

@@ -67,7 +67,7 @@ public final class WatchedEventLoops {
     private void note(BlockedThreadEvent event) {
         long start = ((VertxThread) event.thread()).startTime();
         long used = ManagementFactory.getThreadMXBean()
-                .getThreadCpuTime(event.thread().getId());
+                .getThreadCpuTime(event.thread().threadId());
         long usedAtFirst = processorTimeOfTasks.computeIfAbsent(List.of(event.thread(), start), task -> used);
         if (start == 0 || used - usedAtFirst < TimeUnit.MILLISECONDS.toNanos(LIMIT_MILLIS)) {
             return;

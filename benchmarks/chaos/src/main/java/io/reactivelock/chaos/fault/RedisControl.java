@@ -39,7 +39,7 @@ final class RedisControl implements AutoCloseable {
     <T> Mono<T> ask(int port, Function<RedisReactiveCommands<String, String>, Publisher<T>> question) {
         return Mono.usingWhen(
                         connect(port),
-                        connection -> Mono.from(question.apply(connection.reactive())),
+                        connection -> Mono.from(question.apply(connection.commands(RedisReactiveCommands.factory()))),
                         connection -> Mono.fromCompletionStage(connection.closeAsync()))
                 .timeout(PATIENCE);
     }

@@ -8,6 +8,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.resource.ClientResources;
 import java.time.Duration;
@@ -87,8 +88,9 @@ class FailoverFaultsTest {
 
     /** Writes a replicated key before the fault, which may begin before the concurrent writes. */
     private static void writeReplicatedKey(StatefulRedisConnection<String, String> connection) {
-        Mono<Long> replicas =
-                writes(connection).next().then(connection.reactive().waitForReplication(1, 10_000));
+        Mono<Long> replicas = writes(connection)
+                .next()
+                .then(connection.commands(RedisReactiveCommands.factory()).waitForReplication(1, 10_000));
         assertThat(get(replicas)).isPositive();
     }
 
@@ -99,7 +101,7 @@ class FailoverFaultsTest {
         return Flux.range(0, Integer.MAX_VALUE)
                 .concatMap(
                         number -> connection
-                                .reactive()
+                                .commands(RedisReactiveCommands.factory())
                                 .set("key-" + number, "1")
                                 .map(answer -> "key-" + number)
                                 .onErrorComplete(RedisCommandExecutionException.class)

@@ -5,6 +5,7 @@ import static io.reactivelock.Waiting.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.lettuce.core.pubsub.StatefulRedisPubSubConnection;
 import java.time.Duration;
 import java.util.List;
@@ -69,7 +70,8 @@ class RedisFaultsTest {
     @ValueSource(strings = {"redis SIGSTOP", "redis DEBUG SLEEP", "redis CLIENT PAUSE"})
     void stallsCommands(String kind) {
         try (StatefulRedisConnection<String, String> connection = test.connect(port)) {
-            Mono<String> call = connection.reactive().set("stalled", "1");
+            Mono<String> call =
+                    connection.commands(RedisReactiveCommands.factory()).set("stalled", "1");
             assertThat(TestServers.longestCallDuring(test.fault(kind).inject(LONGEST), call))
                     .isGreaterThan(HALF_A_SECOND);
         }
@@ -80,13 +82,14 @@ class RedisFaultsTest {
         Fault pause = test.fault("redis CLIENT PAUSE");
         try (StatefulRedisConnection<String, String> reader = test.connect(port);
                 StatefulRedisConnection<String, String> writer = test.connect(port)) {
-            Mono<String> read = reader.reactive().ping();
+            Mono<String> read = reader.commands(RedisReactiveCommands.factory()).ping();
             assertThat(TestServers.longestCallDuring(pause.inject(new MaximalRandom(true)), read))
                     .isGreaterThan(HALF_A_SECOND);
 
             Disposable pauses = pause.inject(new MaximalRandom(false)).repeat().subscribe();
             try {
-                TestServers.await(overtakes(read, writer.reactive().set("paused", "1")));
+                TestServers.await(overtakes(
+                        read, writer.commands(RedisReactiveCommands.factory()).set("paused", "1")));
             } finally {
                 pauses.dispose();
             }
@@ -106,7 +109,8 @@ class RedisFaultsTest {
             List<String> keys =
                     IntStream.range(0, 500).mapToObj(i -> "evicted-" + i).toList();
             Flux.fromIterable(keys)
-                    .concatMap(key -> connection.reactive().set(key, "x".repeat(1_000)))
+                    .concatMap(key ->
+                            connection.commands(RedisReactiveCommands.factory()).set(key, "x".repeat(1_000)))
                     .blockLast(PATIENCE);
 
             test.inject("redis eviction", LONGEST);
@@ -177,7 +181,7 @@ class RedisFaultsTest {
 
     private static Mono<Long> drift(StatefulRedisConnection<String, String> connection) {
         return connection
-                .reactive()
+                .commands(RedisReactiveCommands.factory())
                 .time()
                 .collectList()
                 .map(time -> Long.parseLong(time.get(0)) * 1_000

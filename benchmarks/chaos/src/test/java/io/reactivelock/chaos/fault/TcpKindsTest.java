@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisConnectionException;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -112,7 +113,10 @@ class TcpKindsTest {
             Mono<Void> injection =
                     test.fault("tcp swallowed reply, redis").inject(LONGEST).cache();
             injection.subscribe();
-            assertThat(get(connection.reactive().incr("swallowed").materialize())
+            assertThat(get(connection
+                                    .commands(RedisReactiveCommands.factory())
+                                    .incr("swallowed")
+                                    .materialize())
                             .isOnError())
                     .isTrue();
             injection.block(PATIENCE);
@@ -167,6 +171,7 @@ class TcpKindsTest {
 
     private static Duration longestPing(String kind, StatefulRedisConnection<String, String> connection) {
         Mono<Void> injection = test.fault("tcp " + kind + ", redis").inject(LONGEST);
-        return TestServers.longestCallDuring(injection, connection.reactive().ping());
+        return TestServers.longestCallDuring(
+                injection, connection.commands(RedisReactiveCommands.factory()).ping());
     }
 }

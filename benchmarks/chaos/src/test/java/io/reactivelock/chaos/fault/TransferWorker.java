@@ -47,7 +47,7 @@ final class TransferWorker {
                 .build());
         FencingGuardOptions options = FencingGuardOptions.defaults().idleInTransactionTimeout(LEASE_TIME);
         this.locks = LockClient.create(RedisLockBackend.create(redisUri));
-        this.redis = RedisClient.create(redisUri).connect().reactive();
+        this.redis = RedisClient.create(redisUri).connect().commands(RedisReactiveCommands.factory());
         this.guard = R2dbcFencingGuard.create(pool, options);
         this.once = Once.create(pool, "transfer", options);
         this.isFenced = isFenced;

@@ -132,7 +132,9 @@ public enum LockForm {
 
     private static ObservationRegistry timed() {
         ObservationRegistry registry = ObservationRegistry.create();
-        registry.observationConfig().observationHandler(new DefaultMeterObservationHandler(new SimpleMeterRegistry()));
+        registry.observationConfig()
+                .observationHandler(DefaultMeterObservationHandler.builder(new SimpleMeterRegistry())
+                        .build());
         return registry;
     }
 

@@ -19,7 +19,7 @@ enum JdbcPool {
     }
 
     DataSource open(String url) throws SQLException {
-        switch (this) {
+        return switch (this) {
             case TOMCAT -> {
                 org.apache.tomcat.jdbc.pool.DataSource pool = new org.apache.tomcat.jdbc.pool.DataSource();
                 pool.setUrl(url);
@@ -29,7 +29,7 @@ enum JdbcPool {
                 pool.setMaxIdle(Client.CONNECTIONS);
                 pool.setMaxActive(Client.CONNECTIONS);
                 pool.setMaxWait((int) Patience.LIMIT.toMillis());
-                return pool;
+                yield pool;
             }
             case DBCP2 -> {
                 BasicDataSource pool = new BasicDataSource();
@@ -37,7 +37,7 @@ enum JdbcPool {
                 pool.setMaxTotal(Client.CONNECTIONS);
                 pool.setMaxWait(Patience.LIMIT);
                 pool.setAccessToUnderlyingConnectionAllowed(true);
-                return pool;
+                yield pool;
             }
             default -> {
                 HikariDataSource pool = new HikariDataSource();
@@ -46,14 +46,14 @@ enum JdbcPool {
                 pool.setMaximumPoolSize(Client.CONNECTIONS);
                 pool.setConnectionTimeout(Patience.LIMIT.toMillis());
                 pool.setMaxLifetime(0);
-                return pool;
+                yield pool;
             }
-        }
+        };
     }
 
     /** Closes the borrowed connections too, where the pool can. */
     void close(DataSource pool) throws SQLException {
-        switch (this) {
+        return switch (this) {
             case TOMCAT -> ((org.apache.tomcat.jdbc.pool.DataSource) pool).close(true);
             case DBCP2 -> ((BasicDataSource) pool).close();
             default -> ((HikariDataSource) pool).close();

@@ -69,7 +69,7 @@ final class R2dbcClient implements Client<R2dbcSide> {
                 return side;
             }
 
-            /** A factory can lend a connection with its open transaction, as Spring's transaction-aware one does. */
+            // A factory can lend a connection with its open transaction, as Spring's transaction-aware one does.
             @Override
             public void lock(Rest rest) throws Exception {
                 isLocked = true;

@@ -60,7 +60,7 @@ final class FutureStyle implements Style {
                 Future.fromCompletionStage(
                         start(step.part(0), leaves, interrupt).toCompletionStage());
             case DETACHED -> {
-                Future<Void> unused = start(step.part(0), leaves, () -> {});
+                var _ = start(step.part(0), leaves, () -> {});
                 yield Future.succeededFuture();
             }
             default -> Futures.start(leaves.of(step, interrupt));

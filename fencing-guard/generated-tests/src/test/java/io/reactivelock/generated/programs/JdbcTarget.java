@@ -1,7 +1,5 @@
 package io.reactivelock.generated.programs;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
@@ -37,7 +35,8 @@ final class JdbcTarget implements Target {
     private final JdbcFencingGuard guard;
 
     JdbcTarget(Database database, LockClient locks) {
-        this.threads = database.pair().hasVirtualThreads() ? Executors.newVirtualThreadPerTaskExecutor() : Scene.THREADS;
+        this.threads =
+                database.pair().hasVirtualThreads() ? Executors.newVirtualThreadPerTaskExecutor() : Scene.THREADS;
         this.locks = BlockingLockClient.create(locks);
         pool.setJdbcUrl(database.jdbcUrl());
         pool.setMaximumPoolSize(1);
@@ -95,7 +94,7 @@ final class JdbcTarget implements Target {
             CompletableFuture<Void> end = Mono.defer(() -> work.apply(statements))
                     .subscribeOn(Schedulers.fromExecutor(Scene.THREADS))
                     .toFuture();
-            CompletableFuture<Void> unused = end.whenComplete((done, error) -> execute(() -> {}));
+            var _ = end.whenComplete((done, error) -> execute(() -> {}));
             try {
                 while (!end.isDone()) {
                     tasks.take().run();

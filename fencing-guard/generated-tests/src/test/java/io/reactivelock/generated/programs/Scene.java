@@ -37,7 +37,7 @@ final class Scene implements Executor {
     }
 
     void at(Moment moment, Runnable action) {
-        CompletableFuture<Void> unused = moments.get(moment).thenRun(action);
+        var _ = moments.get(moment).thenRun(action);
     }
 
     /** Runs a task of the program on another thread. */

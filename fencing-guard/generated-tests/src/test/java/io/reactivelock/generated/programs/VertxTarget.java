@@ -97,6 +97,6 @@ final class VertxTarget implements Target {
 
     @Override
     public void close() {
-        Future<Void> unused = pool.close();
+        var _ = pool.close();
     }
 }

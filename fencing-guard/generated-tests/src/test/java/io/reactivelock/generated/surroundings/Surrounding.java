@@ -53,7 +53,7 @@ enum Surrounding {
             pgpool(site);
         }
 
-        /** Only the paused transaction gets the timeout, so that a slow machine cannot end another one. */
+        // Only the paused transaction gets the timeout, so that a slow machine cannot end another one.
         @Override
         void beforePause(Session holder) {
             holder.run("SET LOCAL idle_in_transaction_session_timeout = " + Story.LONGEST_PAUSE.toMillis());
@@ -127,10 +127,8 @@ enum Surrounding {
                             : "ALTER USER {shop} WITH MAX_STATEMENT_TIME 1");
         }
 
-        /**
-         * A slow machine lets any statement reach the timeout. MariaDB runs no handler in a procedure then, so the
-         * guard must replace that connection. The server's count can be too high, but is zero without a timeout.
-         */
+        // A slow machine lets any statement reach the timeout. MariaDB runs no handler in a procedure then, so the
+        // guard must replace that connection. The server's count can be too high, but is zero without a timeout.
         @Override
         int spoiledConnections(Site site) {
             return site.isPostgres()

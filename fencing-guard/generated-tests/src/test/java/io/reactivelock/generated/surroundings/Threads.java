@@ -1,10 +1,7 @@
 package io.reactivelock.generated.surroundings;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import java.time.Duration;
 import java.util.concurrent.Executor;
-import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 
 /** The threads of holders. */
@@ -27,11 +24,11 @@ final class Threads {
         for (int i = 0; i < carriers; i++) {
             // The walker calls its function from native code, which pins a virtual thread to its carrier.
             VIRTUAL.execute(() -> StackWalker.getInstance().walk(frames -> {
-                        while (end - System.nanoTime() > 0) {
-                            LockSupport.parkNanos(end - System.nanoTime());
-                        }
-                        return true;
-                    }));
+                while (end - System.nanoTime() > 0) {
+                    LockSupport.parkNanos(end - System.nanoTime());
+                }
+                return true;
+            }));
         }
     }
 }

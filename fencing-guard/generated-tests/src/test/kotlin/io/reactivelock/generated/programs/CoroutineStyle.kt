@@ -91,7 +91,7 @@ private class Block(
                 .first()
                 .getOrThrow()
             Shape.FUTURE -> application.async { outside(interrupt).run(step.part(0)) }.await()
-            Shape.DETACHED -> application.launch { runCatching { outside {}.run(step.part(0)) } }
+            Shape.DETACHED -> application.async { runCatching { outside {}.run(step.part(0)) } }
             Shape.NON_CANCELLABLE -> withContext(NonCancellable) { child(escape).run(step.part(0)) }
             Shape.FLOW -> step.parts().asFlow().map { run(it) }.buffer().collect()
             else -> leaves.of(step, interrupt).awaitSingleOrNull()

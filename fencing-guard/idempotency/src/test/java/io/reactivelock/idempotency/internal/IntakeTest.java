@@ -86,7 +86,7 @@ class IntakeTest {
     @DisplayName("R11: a request gets 503 after its time in the queue, and never runs")
     void limitsTheWait() {
         Intake intake = intake(options.maxQueueTime(Duration.ofMillis(1)), 1);
-        var unused = send(intake, "slow", slowService.asMono());
+        var _ = send(intake, "slow", slowService.asMono());
 
         assertThat(send(intake, "late", Mono.empty()).join()).isEqualTo(503);
 
@@ -100,7 +100,7 @@ class IntakeTest {
     void limitsTheMemory() {
         Intake intake = intake(options.maxMemory(4 * MIB), 1);
         send(intake, "done", Mono.empty()).join();
-        var unused = send(intake, "slow", slowService.asMono());
+        var _ = send(intake, "slow", slowService.asMono());
         Intake.Ticket first = intake.admit(MIB);
         intake.admit(MIB);
         assertThatThrownBy(() -> intake.admit(MIB)).hasMessageContaining("too many requests");

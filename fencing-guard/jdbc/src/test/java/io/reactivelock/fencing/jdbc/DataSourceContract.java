@@ -4,7 +4,6 @@ import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.FencingToken;
@@ -97,7 +96,9 @@ abstract class DataSourceContract {
         VIRTUAL;
 
         <T> Future<T> start(Callable<T> task) {
-ExecutorService thread = this == PLATFORM ? Executors.newSingleThreadExecutor() : Executors.newVirtualThreadPerTaskExecutor();
+            ExecutorService thread = this == PLATFORM
+                    ? Executors.newSingleThreadExecutor()
+                    : Executors.newVirtualThreadPerTaskExecutor();
             Future<T> result = thread.submit(task);
             thread.shutdown();
             return result;
@@ -560,7 +561,7 @@ ExecutorService thread = this == PLATFORM ? Executors.newSingleThreadExecutor() 
     Lease sleepingProcedure(CompletableFuture<Throwable> failure) throws Exception {
         String call = committingProcedure(sleepInProcedure(600));
         CompletableFuture<Lease> holder = new CompletableFuture<>();
-        Future<Boolean> unused = Threads.PLATFORM.start(() ->
+        var _ = Threads.PLATFORM.start(() ->
                 failure.complete(catchThrowable(() -> blocking.runWithLock(request, lease -> {
                     holder.complete(lease);
                     new JdbcTemplate(fenced).execute(call);

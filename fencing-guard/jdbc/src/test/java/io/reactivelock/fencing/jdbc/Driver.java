@@ -133,7 +133,7 @@ enum Driver {
                 return connection;
             }
 
-            /** Hikari sets this timeout, which would apply to the whole JVM. */
+            // Hikari sets this timeout, which would apply to the whole JVM.
             @Override
             public void setLoginTimeout(int seconds) {}
         };

@@ -69,7 +69,7 @@ enum PooledDriver {
                         + options,
                 user.username(),
                 user.password()) {
-            /** Hikari sets this timeout, which would apply to the whole JVM. */
+            // Hikari sets this timeout, which would apply to the whole JVM.
             @Override
             public void setLoginTimeout(int seconds) {}
         };

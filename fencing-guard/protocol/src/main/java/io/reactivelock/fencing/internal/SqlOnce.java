@@ -46,7 +46,7 @@ public final class SqlOnce<C> {
         this.translatesConnectionLoss = translatesConnectionLoss;
         this.ids = operations.of(consumer, runner.options().lockTimeout());
         this.maxResult = operations.defaultMaxResult();
-        Operations.Operation unused = ids.apply("any"); // validates the consumer name
+        var _ = ids.apply("any"); // validates the consumer name
     }
 
     private SqlOnce(SqlOnce<C> other, Function<String, Operations.Operation> ids, int maxResult) {

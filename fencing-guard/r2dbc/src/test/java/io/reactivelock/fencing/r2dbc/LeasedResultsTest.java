@@ -18,7 +18,7 @@ class LeasedResultsTest {
     private static GuardPair<MySqlGuardDatabase> pair(
             String name, MySqlExtension server, Function<MySqlDatabase, String> url) {
         return new GuardPair<>(
-                DATABASES.computeIfAbsent(name, unused -> MySqlGuardDatabase.create(server.server(), url)),
+                DATABASES.computeIfAbsent(name, _ -> MySqlGuardDatabase.create(server.server(), url)),
                 R2dbcSubject::open);
     }
 

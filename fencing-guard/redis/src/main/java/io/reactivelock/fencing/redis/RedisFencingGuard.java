@@ -28,7 +28,7 @@ import reactor.core.publisher.Mono;
  * key in the same Cluster slot, {@code fence:{<key>}}. One script checks the fence and writes.
  *
  * <pre>{@code
- * RedisFencingGuard guard = RedisFencingGuard.create(connection.reactive());
+ * RedisFencingGuard guard = RedisFencingGuard.create(connection.commands(RedisReactiveCommands.factory()));
  * guard.withLock(locks, LockRequest.of("stock:42"),
  *                 lease -> readStock().flatMap(units -> guard.set(String.valueOf(units - 1))))
  *         .block();
@@ -79,7 +79,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     /**
      * Creates a guard with default options.
      *
-     * @param commands {@code connection.reactive()} of a standalone server, a master or a Cluster; the guard does not
+     * @param commands Lettuce's reactive commands of a standalone server, a master or a Cluster; the guard does not
      *     close the connection
      * @return the guard
      */
@@ -90,7 +90,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
     /**
      * Creates a guard with the given options.
      *
-     * @param commands {@code connection.reactive()} of a standalone server, a master or a Cluster; the guard does not
+     * @param commands Lettuce's reactive commands of a standalone server, a master or a Cluster; the guard does not
      *     close the connection
      * @param options the number of grants, the cleanup age and the observer; the timeouts are ignored
      * @return the guard
@@ -144,7 +144,8 @@ public final class RedisFencingGuard extends RecordFencingGuard {
                 : Mono.error(() -> new FencingGuardException(
                         Kind.PERMANENT,
                         "eval could run its script twice after a reconnect, because "
-                                + commands.getClass().getName() + " is no class of Lettuce; pass connection.reactive()",
+                                + commands.getClass().getName()
+                                + " is no class of Lettuce; pass the connection's own commands",
                         null));
     }
 

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
@@ -42,7 +43,8 @@ class RedisFenceExpiryTest {
 
     private final StatefulRedisConnection<String, String> connection = client.connect();
     private final RedisCommands<String, String> redis = connection.sync();
-    private final RedisFencingGuard guard = RedisFencingGuard.create(connection.reactive());
+    private final RedisFencingGuard guard =
+            RedisFencingGuard.create(connection.commands(RedisReactiveCommands.factory()));
 
     @Test
     void aWriteExtendsItsFenceAndFailsWithoutIt() {
@@ -107,7 +109,8 @@ class RedisFenceExpiryTest {
 
     private RedisFencingGuard guardWith(Duration cleanupAge) {
         return RedisFencingGuard.create(
-                connection.reactive(), FencingGuardOptions.defaults().cleanupAge(cleanupAge));
+                connection.commands(RedisReactiveCommands.factory()),
+                FencingGuardOptions.defaults().cleanupAge(cleanupAge));
     }
 
     private long daysLeft(String key) {

@@ -10,6 +10,7 @@ import io.lettuce.core.RedisCommandExecutionException;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.RecordFencingGuard;
@@ -41,7 +42,7 @@ class RedisFencingGuardTest implements RecordGuardContract {
     static void connect() {
         client = RedisClient.create(REDIS.server().uri());
         connection = client.connect();
-        guard = RedisFencingGuard.create(connection.reactive());
+        guard = RedisFencingGuard.create(connection.commands(RedisReactiveCommands.factory()));
     }
 
     @AfterAll
@@ -61,12 +62,15 @@ class RedisFencingGuardTest implements RecordGuardContract {
 
     @Override
     public Mono<Void> overwrite(String resource, String value) {
-        return connection.reactive().set(resource, value).then();
+        return connection
+                .commands(RedisReactiveCommands.factory())
+                .set(resource, value)
+                .then();
     }
 
     @Override
     public Mono<String> read(String resource) {
-        return connection.reactive().get(resource);
+        return connection.commands(RedisReactiveCommands.factory()).get(resource);
     }
 
     @Test
@@ -107,7 +111,8 @@ class RedisFencingGuardTest implements RecordGuardContract {
         for (String setting : List.of("replicaof 127.0.0.1 1", "min-replicas-to-write 1")) {
             try (RedisServer server = RedisServer.start(setting);
                     StatefulRedisConnection<String, String> own = client.connect(RedisURI.create(server.uri()))) {
-                Mono<Void> advance = RedisFencingGuard.create(own.reactive()).advance("a", token(3));
+                Mono<Void> advance = RedisFencingGuard.create(own.commands(RedisReactiveCommands.factory()))
+                        .advance("a", token(3));
                 if (setting.startsWith("min-replicas") && writesInScripts(own)) {
                     advance.block(PATIENCE);
                     assertThat(own.sync().get("fence:{a}")).startsWith("3 ");
@@ -140,7 +145,7 @@ class RedisFencingGuardTest implements RecordGuardContract {
         try (TcpProxy proxy = TcpProxy.to(REDIS.server().host(), REDIS.server().port())) {
             RedisURI uri = RedisURI.create(proxy.host(), proxy.port());
             StatefulRedisConnection<String, String> proxied = client.connect(uri);
-            RedisFencingGuard far = RedisFencingGuard.create(proxied.reactive());
+            RedisFencingGuard far = RedisFencingGuard.create(proxied.commands(RedisReactiveCommands.factory()));
             far.set(resource, token, "one").block(PATIENCE);
             proxied.setTimeout(Duration.ofMillis(300));
             proxy.swallowReplies();

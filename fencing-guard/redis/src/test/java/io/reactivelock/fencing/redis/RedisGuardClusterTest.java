@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.lettuce.core.cluster.SlotHash;
+import io.lettuce.core.cluster.api.reactive.RedisAdvancedClusterReactiveCommands;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -34,7 +35,7 @@ class RedisGuardClusterTest {
     static void start() {
         cluster = RedisCluster.start();
         client = RedisClusterClient.create(cluster.uri(0));
-        guard = RedisFencingGuard.create(client.connect().reactive());
+        guard = RedisFencingGuard.create(client.connect().commands(RedisAdvancedClusterReactiveCommands.factory()));
     }
 
     @AfterAll

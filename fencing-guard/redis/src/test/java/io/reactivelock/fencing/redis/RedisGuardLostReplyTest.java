@@ -8,6 +8,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.RecordFencingGuard;
 import io.reactivelock.fencing.RecordGuardLostReplyContract;
@@ -40,7 +41,7 @@ class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGua
         client = RedisClient.create(server.uri());
         admin = client.connect();
         guard = RedisFencingGuard.create(
-                client.connect(RedisURI.create(proxy.host(), proxy.port())).reactive());
+                client.connect(RedisURI.create(proxy.host(), proxy.port())).commands(RedisReactiveCommands.factory()));
     }
 
     @AfterEach
@@ -91,7 +92,7 @@ class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGua
 
     @Override
     public RecordFencingGuard direct() {
-        return RedisFencingGuard.create(admin.reactive());
+        return RedisFencingGuard.create(admin.commands(RedisReactiveCommands.factory()));
     }
 
     @Override
@@ -102,7 +103,7 @@ class RedisGuardLostReplyTest implements RecordGuardLostReplyContract, RecordGua
 
     @Override
     public Mono<Long> count(String resource) {
-        return admin.reactive().get(resource).map(Long::valueOf);
+        return admin.commands(RedisReactiveCommands.factory()).get(resource).map(Long::valueOf);
     }
 
     @Override

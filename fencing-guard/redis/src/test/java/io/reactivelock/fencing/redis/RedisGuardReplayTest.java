@@ -10,6 +10,7 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.lettuce.core.api.reactive.RedisScriptingReactiveCommands;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
@@ -50,7 +51,7 @@ class RedisGuardReplayTest {
         proxy = TcpProxy.to(REDIS.server().host(), REDIS.server().port());
         direct = client.connect();
         proxied = client.connect(RedisURI.create(proxy.host(), proxy.port()));
-        guard = RedisFencingGuard.create(proxied.reactive());
+        guard = RedisFencingGuard.create(proxied.commands(RedisReactiveCommands.factory()));
         direct.sync().set(key, "100");
         guard.advance(key, token).block(PATIENCE);
     }
@@ -115,7 +116,7 @@ class RedisGuardReplayTest {
 
         assertThatThrownBy(() -> debit.block(PATIENCE))
                 .hasFieldOrPropertyWithValue("kind", FencingGuardException.Kind.PERMANENT)
-                .hasMessageContaining("connection.reactive()");
+                .hasMessageContaining("pass the connection's own commands");
         assertThat(direct.sync().get(key)).isEqualTo("100");
     }
 
@@ -124,7 +125,8 @@ class RedisGuardReplayTest {
         return RedisFencingGuard.create((RedisScriptingReactiveCommands<String, String>) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {RedisScriptingReactiveCommands.class},
-                (wrapper, method, arguments) -> method.invoke(proxied.reactive(), arguments)));
+                (wrapper, method, arguments) ->
+                        method.invoke(proxied.commands(RedisReactiveCommands.factory()), arguments)));
     }
 
     @Test
@@ -137,14 +139,16 @@ class RedisGuardReplayTest {
     }
 
     private void overtake() {
-        RedisFencingGuard.create(direct.reactive()).advance(key, token(9)).block(PATIENCE);
+        RedisFencingGuard.create(direct.commands(RedisReactiveCommands.factory()))
+                .advance(key, token(9))
+                .block(PATIENCE);
     }
 
     private Mono<?> loseReply(Mono<?> call, String changedKey, Runnable meanwhile, Cut cut) {
         String before = direct.sync().get(changedKey);
         proxy.holdReplies();
         CompletableFuture<?> result = call.toFuture();
-        direct.reactive()
+        direct.commands(RedisReactiveCommands.factory())
                 .get(changedKey)
                 .filter(value -> !value.equals(before))
                 .repeatWhenEmpty(reads -> reads.delayElements(Duration.ofMillis(5)))

@@ -5,6 +5,7 @@ import static io.reactivelock.Waiting.PATIENCE;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.ScriptOutputType;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.reactivelock.Lease;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
@@ -42,7 +43,7 @@ final class Candidate {
         this.name = name;
         this.key = key;
         redis = RedisClient.create(redisUri).connect();
-        guard = guarded ? RedisFencingGuard.create(redis.reactive()) : null;
+        guard = guarded ? RedisFencingGuard.create(redis.commands(RedisReactiveCommands.factory())) : null;
     }
 
     /** Takes its name, the URI of Redis, the key, whether to guard, and the url, namespace, certificate and token. */

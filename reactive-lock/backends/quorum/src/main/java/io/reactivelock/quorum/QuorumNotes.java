@@ -57,7 +57,7 @@ final class QuorumNotes implements LockNotes {
         List<LockNote> latest =
                 notes.stream().filter(note -> note.token() == token).toList();
         return latest.stream()
-                .max(Comparator.comparing(note -> Collections.frequency(texts(latest), note.text())))
+                .max(Comparator.comparingInt(note -> Collections.frequency(texts(latest), note.text())))
                 .map(note -> new LockNote(token, earliest(latest), note.text()));
     }
 

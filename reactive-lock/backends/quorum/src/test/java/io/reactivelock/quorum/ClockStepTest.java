@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.reactivelock.Lease;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
@@ -41,7 +42,7 @@ class ClockStepTest {
         LockClient a = LockClient.create(clientThatCannotReach(2));
         LockClient b = LockClient.create(clientThatCannotReach(0));
         RedisClient redis = RedisClient.create(RedisServer.shared().uri());
-        RedisFencingGuard guard = RedisFencingGuard.create(redis.connect().reactive());
+        RedisFencingGuard guard = RedisFencingGuard.create(redis.connect().commands(RedisReactiveCommands.factory()));
 
         Lease first = acquired(a);
         assertThat(b.tryAcquire(REQUEST).blockOptional(PATIENCE)).isEmpty();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.api.StatefulRedisConnection;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.lettuce.core.api.sync.RedisCommands;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -76,7 +77,10 @@ class QuorumStormTest {
         RedisClient driver = RedisClient.create(server.uri());
         drivers.add(driver);
         StatefulRedisConnection<String, String> connection = driver.connect();
-        Mono<Duration> uptime = connection.reactive().info("server").map(QuorumStormTest::uptime);
+        Mono<Duration> uptime = connection
+                .commands(RedisReactiveCommands.factory())
+                .info("server")
+                .map(QuorumStormTest::uptime);
         return RestartDelay.of(RedisLockBackend.create(driver), uptime, restartDelay);
     }
 

@@ -22,7 +22,7 @@ final class TrackedCommand extends Command<String, String, String> {
         super(type, null, args);
         this.onLostReply = onLostReply;
         this.output = new ValueOutput<>(replyCodec) {
-            /** An error reply is an answer. Lettuce writes the command again if that reply is a redirect. */
+            // An error reply is an answer. Lettuce writes the command again if that reply is a redirect.
             @Override
             public void setError(ByteBuffer reply) {
                 unanswered = false;

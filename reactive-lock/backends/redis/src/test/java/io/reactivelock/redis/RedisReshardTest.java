@@ -81,6 +81,7 @@ class RedisReshardTest {
     }
 
     @BeforeEach
+    @SuppressWarnings("deprecation") // this test also runs on Lettuce 6.8
     void watchRedirections() {
         to = (cluster.nodeOf(slot(name)) + 1) % 3;
         watching = client.getResources()

@@ -73,7 +73,7 @@ public final class Inbox {
     /** Waits for a result. A signal cancels the call and ends the command. */
     public <T> Optional<T> await(Mono<T> call) {
         CompletableFuture<T> result = call.toFuture();
-        var unused = result.whenComplete((value, failure) -> wake());
+        var _ = result.whenComplete((value, failure) -> wake());
         try {
             for (failOnSignal(); !result.isDone(); failOnSignal()) {
                 pause(Duration.ofDays(1));

@@ -126,7 +126,7 @@ public record Address(
                 secrets.addAll(List.of(value, decode(value)));
             }
         });
-        secrets.sort(Comparator.comparing(String::length).reversed());
+        secrets.sort(Comparator.comparingInt(String::length).reversed());
         boolean secure = kind.isSecure(scheme) || "r2dbcs".equalsIgnoreCase(parts.group(1));
         Tls tls = Tls.take(values, kind, scheme, secure);
         String user = Objects.requireNonNullElse(values.remove("user"), "");

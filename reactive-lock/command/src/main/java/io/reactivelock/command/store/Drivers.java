@@ -136,7 +136,7 @@ public final class Drivers {
                 throw new IllegalArgumentException("ZooKeeper takes no sslkey; put the key into the file of sslcert");
             }
             // The client would only log a bad file, at each attempt to connect.
-            var unused = Certificates.of(tls);
+            var _ = Certificates.of(tls);
             ZKClientConfig config = new ZKClientConfig();
             config.setProperty(ZKClientConfig.SECURE_CLIENT, "true");
             config.setProperty(

@@ -6,8 +6,10 @@ import io.lettuce.core.RedisClient;
 import io.lettuce.core.RedisURI;
 import io.lettuce.core.SslOptions;
 import io.lettuce.core.SslVerifyMode;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
+import io.lettuce.core.cluster.api.reactive.RedisAdvancedClusterReactiveCommands;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.redis.RedisFencingGuard;
 import io.reactivelock.redis.RedisLockBackend;
@@ -47,10 +49,17 @@ public final class RedisDriver {
     static OpenStore<FencingGuard> guard(Address address) {
         if (address.kind() == StoreKind.CLUSTER) {
             RedisClusterClient client = clusterClient(address, FirstReplyWait.FOR_GUARD.time());
-            return guard(client, () -> RedisFencingGuard.create(client.connect().reactive(), OpenStore.GUARD_OPTIONS));
+            return guard(
+                    client,
+                    () -> RedisFencingGuard.create(
+                            client.connect().commands(RedisAdvancedClusterReactiveCommands.factory()),
+                            OpenStore.GUARD_OPTIONS));
         }
         RedisClient client = client(address, withTimeout(uri(address), address, FirstReplyWait.FOR_GUARD.time()));
-        return guard(client, () -> RedisFencingGuard.create(client.connect().reactive(), OpenStore.GUARD_OPTIONS));
+        return guard(
+                client,
+                () -> RedisFencingGuard.create(
+                        client.connect().commands(RedisReactiveCommands.factory()), OpenStore.GUARD_OPTIONS));
     }
 
     private static OpenStore<FencingGuard> guard(AbstractRedisClient client, Supplier<FencingGuard> connect) {

@@ -26,22 +26,21 @@ public final class JsonLines {
     }
 
     private static void write(JsonGenerator json, @Nullable Object value) {
-        if (value instanceof Map<?, ?> object) {
-            json.writeStartObject();
-            object.forEach((name, field) -> write(json.writeName(name.toString()), field));
-            json.writeEndObject();
-        } else if (value instanceof List<?> array) {
-            json.writeStartArray();
-            array.forEach(element -> write(json, element));
-            json.writeEndArray();
-        } else if (value instanceof Number number) {
-            json.writeNumber(number.longValue());
-        } else if (value instanceof Boolean flag) {
-            json.writeBoolean(flag);
-        } else if (value == null) {
-            json.writeNull();
-        } else {
-            json.writeString(value.toString());
+        switch (value) {
+            case null -> json.writeNull();
+            case Map<?, ?> object -> {
+                json.writeStartObject();
+                object.forEach((name, field) -> write(json.writeName(name.toString()), field));
+                json.writeEndObject();
+            }
+            case List<?> array -> {
+                json.writeStartArray();
+                array.forEach(element -> write(json, element));
+                json.writeEndArray();
+            }
+            case Number number -> json.writeNumber(number.longValue());
+            case Boolean flag -> json.writeBoolean(flag);
+            default -> json.writeString(value.toString());
         }
     }
 }

@@ -4,6 +4,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -58,7 +59,7 @@ public final class KnownTurns {
                 turns.add(turn);
             }
         });
-        return turns;
+        return Collections.unmodifiableList(turns);
     }
 
     /**

@@ -48,7 +48,7 @@ public class BlockingSession implements Session<Runnable> {
 
     @Override
     public Runnable execute(String sql) {
-        return query(sql, unused -> {});
+        return query(sql, _ -> {});
     }
 
     @Override

@@ -8,10 +8,10 @@ import java.util.stream.Stream;
 /** The poms of applications on JDBC. */
 final class BootProject {
     static final String BOOT_3 = "3.5.16";
-    static final String BOOT_4 = "4.1.2";
+    static final String BOOT_4 = "4.2.1";
 
-    /** The newest release, which is ahead of this build's. The examples of the pages also run on it. */
-    static final String NEWEST_BOOT = "4.2.0";
+    /** The line before this build's. The examples of the pages also run on it. */
+    static final String PREVIOUS_BOOT = "4.1.2";
 
     static final List<String> VERSIONS = List.of(BOOT_3, BOOT_4);
 

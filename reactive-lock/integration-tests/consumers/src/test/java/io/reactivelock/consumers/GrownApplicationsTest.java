@@ -47,7 +47,7 @@ class GrownApplicationsTest {
             "fact bean r2dbcDatabaseClient org.springframework.r2dbc.core.DefaultDatabaseClient",
             "fact bean transactionInterceptor org.springframework.transaction.interceptor.TransactionInterceptor");
 
-    private record Project(String boot, boolean isJdbc) {
+    record Project(String boot, boolean isJdbc) {
         boolean isBoot3() {
             return boot.equals(BootProject.BOOT_3);
         }

@@ -37,7 +37,7 @@ class JpaShopTest {
     private static final int SALES_DURING_A_STOP = 3;
 
     private static final List<Project> PROJECTS = Stream.concat(
-                    BootProject.VERSIONS.stream(), Stream.of(BootProject.NEWEST_BOOT))
+                    BootProject.VERSIONS.stream(), Stream.of(BootProject.PREVIOUS_BOOT))
             .flatMap(boot -> Stream.of(new Project(boot, true), new Project(boot, false)))
             .filter(project -> IS_LONG || project.isPostgres() != project.boot().equals(BootProject.BOOT_4))
             .toList();

@@ -15,7 +15,7 @@ import java.util.List;
 record SpringProject(String boot) {
     /** The newest one, and the newest of the oldest supported line of each major version. */
     static final List<SpringProject> ALL = List.of(
-            new SpringProject(BootProject.NEWEST_BOOT), new SpringProject("4.0.9"), new SpringProject("3.5.16"));
+            new SpringProject(BootProject.BOOT_4), new SpringProject("4.0.9"), new SpringProject(BootProject.BOOT_3));
 
     private static final String PAGE = "docs/spring.md";
     private static final Path TRIAL = Path.of("src", "test", "pages", "spring.java");

@@ -47,6 +47,12 @@ public final class LintingCompiler extends JavacCompiler {
             UnnecessaryMethodInvocationMatcher WakelockReleasedDangerously
             """.split("\\s+"));
 
+    /**
+     * The checks that contradict the project's style. It gives SQL texts a name, and a store's test overrides a test of
+     * its contract to add a condition. {@link ValueReferenceEquality} replaces the third.
+     */
+    private static final Set<String> UNWANTED = Set.of("InlineFormatString", "JUnitMethodInvoked", "ReferenceEquality");
+
     @Override
     protected InProcessCompiler inProcessCompiler() {
         return new JavaxToolsCompiler() {
@@ -60,7 +66,8 @@ public final class LintingCompiler extends JavacCompiler {
     private static ScannerSupplier checks() {
         return ScannerSupplier.fromBugCheckerInfos(BuiltInCheckerSuppliers.defaultChecks().getEnabledChecks().stream()
                         .filter(check -> !NEEDLESS.contains(check.canonicalName()))
+                        .filter(check -> !UNWANTED.contains(check.canonicalName()))
                         .toList())
-                .plus(ScannerSupplier.fromBugCheckerClasses(NullAway.class));
+                .plus(ScannerSupplier.fromBugCheckerClasses(NullAway.class, ValueReferenceEquality.class));
     }
 }

@@ -143,7 +143,7 @@ public class CoroutineLockClient(private val locks: LockClient) {
         val context = callerContext(request)
         return suspendCancellableCoroutine { caller ->
             val acquire = contextWrite { it.putAll(context.readOnly()) }.subscribe(
-                { lease -> caller.resume(lease) { _, dropped, _ -> dropped?.let(::release)?.subscribe() } },
+                { lease -> caller.resume(lease) { _, dropped, _ -> release(dropped).subscribe() } },
                 caller::resumeWithException,
                 { if (caller.isActive) caller.resume(null) { _, _, _ -> } },
             )

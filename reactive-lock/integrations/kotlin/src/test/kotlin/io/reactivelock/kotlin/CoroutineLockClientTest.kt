@@ -145,7 +145,7 @@ class CoroutineLockClientTest {
         val again = request.waitTime(Duration.ofMinutes(1)).reentrant()
         val lines = locks.withLockMany(again) { (1..1_000).asFlow() }.buffer()
         val impatient = again.waitTime(Duration.ofMillis(1))
-        val end = runCatching { locks.withLock(again) { lines.collect { locks.withLock(impatient) { "booked" } } } }
+        val end = runCatching { locks.withLock(again) { lines.collect { locks.withLock(impatient) {} } } }
         assertThat(end.exceptionOrNull()).hasMessageContaining("collect the stream")
     }
 

@@ -22,7 +22,10 @@ class GroupLimitTest {
     void limitsTheMetersOfLocksAndObservations() {
         VirtualTimeScheduler time = VirtualTimeScheduler.create();
         ObservationRegistry observations = ObservationRegistry.create();
-        observations.observationConfig().observationHandler(new DefaultMeterObservationHandler(registry));
+        observations
+                .observationConfig()
+                .observationHandler(
+                        DefaultMeterObservationHandler.builder(registry).build());
         LockClientOptions options = LockClientOptions.defaults().scheduler(time).observer(LockMetrics.create(registry));
         LockClient locks =
                 LockObservations.observe(LockClient.create(InMemoryLockBackend.create(time), options), observations);

@@ -145,7 +145,8 @@ class ComparisonTest {
 
     @Test
     void runOneJobAtATimeInPoolsAndOnVirtualThreads() throws Exception {
-        List<ExecutorService> pools = List.of(Executors.newWorkStealingPool(4), Executors.newVirtualThreadPerTaskExecutor());
+        List<ExecutorService> pools =
+                List.of(Executors.newWorkStealingPool(4), Executors.newVirtualThreadPerTaskExecutor());
         AtomicInteger inside = new AtomicInteger();
         for (ExecutorService pool : pools) {
             List<Callable<Integer>> jobs = new ArrayList<>();

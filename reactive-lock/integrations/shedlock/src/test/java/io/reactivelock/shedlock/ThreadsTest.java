@@ -70,8 +70,10 @@ class ThreadsTest {
     }
 
     static Stream<Named<ExecutorService>> executors() {
-return Stream.of(Named.of("platform threads", Executors.newCachedThreadPool()), Named.of("virtual threads", Executors.newVirtualThreadPerTaskExecutor()));
-}
+        return Stream.of(
+                Named.of("platform threads", Executors.newCachedThreadPool()),
+                Named.of("virtual threads", Executors.newVirtualThreadPerTaskExecutor()));
+    }
 
     @ParameterizedTest
     @MethodSource("executors")

@@ -87,7 +87,8 @@ class ComparisonTest {
     @Test
     void admitOneTaskAtATimeInPoolsAndOnVirtualThreads() throws Exception {
         AtomicInteger inside = new AtomicInteger();
-        for (ExecutorService pool : List.of(Executors.newWorkStealingPool(4), Executors.newVirtualThreadPerTaskExecutor())) {
+        for (ExecutorService pool :
+                List.of(Executors.newWorkStealingPool(4), Executors.newVirtualThreadPerTaskExecutor())) {
             List<Callable<Integer>> tasks = new ArrayList<>();
             for (int i = 0; i < 10; i++) {
                 var instance = i % 2 == 0 ? deployment.instance : deployment.rival;

@@ -90,7 +90,7 @@ final class Exchange {
                     attempt.begin(List.of());
                     return attempt.answer(answer, false);
                 }));
-        Mono<String> transaction = once.serve(attempt.operation(), (connection, unused) -> handler.apply(connection))
+        Mono<String> transaction = once.serve(attempt.operation(), (connection, _) -> handler.apply(connection))
                 .doFirst(() -> hasTurn = true)
                 .onErrorMap(Late.class, late -> Problem.timeLimit(options))
                 .doOnError(error -> {

@@ -53,7 +53,7 @@ public final class VertxIdempotency implements AutoCloseable {
         this.intake = new Intake(
                 options,
                 ClientInternals.maxSize(pool.pool()),
-                new Intake.Store(ids::lookUp, (operation, result) -> ids.remember(operation, unused -> result)));
+                new Intake.Store(ids::lookUp, (operation, result) -> ids.remember(operation, _ -> result)));
         this.sweep = new Sweep(Objects.requireNonNull(vertx, "vertx"), once, options);
     }
 

@@ -157,7 +157,7 @@ abstract class AdvanceAheadContract {
         await(stock.write(
                 guard,
                 outer,
-                unused -> stock.write(guard, inner, work -> sell(work, outer).chain(() -> sell(work, inner)))));
+                _ -> stock.write(guard, inner, work -> sell(work, outer).chain(() -> sell(work, inner)))));
 
         assertThat(List.of(stock.sold(outer), stock.sold(inner))).containsOnly(1);
     }

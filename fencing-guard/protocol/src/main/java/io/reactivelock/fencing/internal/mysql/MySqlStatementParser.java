@@ -152,7 +152,7 @@ final class MySqlStatementParser {
                 kinds.add(BEGIN);
             }
         }
-        return kinds;
+        return List.copyOf(kinds);
     }
 
     private static StatementKind kindOf(String statement) {

@@ -35,7 +35,7 @@ class DeadConnectionDetectorTest {
     private static final Duration HOUR = Duration.ofHours(1);
     private static final DriverSocket.Ports PORTS = new DriverSocket.Ports(0xC350, 0x1538);
 
-    private enum Server {
+    enum Server {
         WORKS,
         SHOWS_NO_WORK,
         REFUSES_LOGINS,

@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import reactor.core.publisher.Mono;
 
 /** The address is a Redis URI. */
+@SuppressWarnings("deprecation") // also runs on the Lettuce of earlier releases
 public class RedisApplication implements GuardedApplication {
     private final RedisClient client;
     private final RedisLockBackend backend;

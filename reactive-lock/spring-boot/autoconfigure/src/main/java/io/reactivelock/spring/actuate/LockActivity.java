@@ -83,7 +83,7 @@ final class LockActivity implements LockObserver {
         return waiting.entrySet().stream()
                 .map(each -> new WaitedFor(each.getKey(), each.getValue()))
                 .filter(lock -> lock.count() > 0)
-                .sorted(Comparator.comparing(WaitedFor::count).reversed().thenComparing(WaitedFor::name))
+                .sorted(Comparator.comparingLong(WaitedFor::count).reversed().thenComparing(WaitedFor::name))
                 .toList();
     }
 

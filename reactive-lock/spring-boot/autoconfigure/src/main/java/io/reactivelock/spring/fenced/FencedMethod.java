@@ -7,6 +7,7 @@ import io.reactivelock.spring.UnfencedWriteException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -149,7 +150,7 @@ record FencedMethod(
                     Lease.current(context, resource).orElseThrow(() -> unfenced("no lease for '" + resource + "'"));
             tokens.put(resource, lease.token());
         }
-        return tokens;
+        return Collections.unmodifiableMap(tokens);
     }
 
     private Set<String> names(@Nullable Object[] arguments) {

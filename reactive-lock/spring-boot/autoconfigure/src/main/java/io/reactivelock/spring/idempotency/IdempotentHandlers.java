@@ -51,7 +51,7 @@ final class IdempotentHandlers {
             throw new IllegalStateException("@Idempotent has no effect on " + unused + ": it needs a controller's"
                     + " handler method for one of " + methods + "; move it, or set reactive-lock.idempotency.methods");
         }
-        return paths;
+        return List.copyOf(paths);
     }
 
     private static boolean accepts(RequestMappingInfo info, Set<String> methods) {

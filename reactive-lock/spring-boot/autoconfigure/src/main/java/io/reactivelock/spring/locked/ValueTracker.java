@@ -224,9 +224,7 @@ final class ValueTracker extends MethodVisitor implements Opcodes {
     private int pop(int slots) {
         int value = UNKNOWN;
         for (int i = 0; i < slots; i++) {
-            value = frame.stack().isEmpty()
-                    ? UNKNOWN
-                    : frame.stack().remove(frame.stack().size() - 1);
+            value = frame.stack().isEmpty() ? UNKNOWN : frame.stack().removeLast();
         }
         return value;
     }

@@ -144,7 +144,8 @@ class ActuateConditionsTest {
                 .withBean(ObservationRegistry.class, ObservationRegistry::create)
                 .withBean(
                         DefaultMeterObservationHandler.class,
-                        () -> new DefaultMeterObservationHandler(new SimpleMeterRegistry()));
+                        () -> DefaultMeterObservationHandler.builder(new SimpleMeterRegistry())
+                                .build());
 
         metered.run(context -> assertThat(isObserved(context)).isFalse());
         metered.withBean("tracing", ObservationHandler.class, () -> context -> true)

@@ -263,7 +263,7 @@ class ApplicationRedisTest {
         withoutLettuce(() ->
                         new JedisConnectionFactory(
                                 new RedisSentinelConfiguration("mymaster", Set.of("one:1")), options) {
-                            /** Does nothing, because the real method would connect to the sentinels. */
+                            // Does nothing, because the real method would connect to the sentinels.
                             @Override
                             public void start() {}
                         })

@@ -298,8 +298,7 @@ class ProxyCheckerTest {
         }
     }
 
-    @SuppressWarnings("EffectivelyPrivate") // a subclass inherits the public method
-    private abstract static class Hidden {
+    abstract static class Hidden {
         @Locked("inherited")
         public Mono<Void> work() {
             return run();

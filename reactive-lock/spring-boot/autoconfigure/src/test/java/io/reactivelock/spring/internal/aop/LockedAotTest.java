@@ -11,19 +11,16 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.springframework.aot.generate.ClassNameGenerator;
-import org.springframework.aot.generate.DefaultGenerationContext;
 import org.springframework.aot.generate.GeneratedFiles.Kind;
-import org.springframework.aot.generate.InMemoryGeneratedFiles;
 import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.predicate.RuntimeHintsPredicates;
+import org.springframework.aot.test.generate.TestGenerationContext;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.context.annotation.AnnotationConfigApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.aot.ApplicationContextAotGenerator;
-import org.springframework.javapoet.ClassName;
 import reactor.core.publisher.Mono;
 
 @DisplayName("@Locked ahead of time")
@@ -58,9 +55,7 @@ class LockedAotTest {
     @Test
     @DisplayName("generates the proxy without a client or a property, and adds reflection hints for the expressions")
     void generatesTheProxyAndReflectionHints() {
-        InMemoryGeneratedFiles files = new InMemoryGeneratedFiles();
-        DefaultGenerationContext generation = new DefaultGenerationContext(
-                new ClassNameGenerator(ClassName.get("io.reactivelock.spring.locked", "Application")), files);
+        TestGenerationContext generation = new TestGenerationContext();
         try (AnnotationConfigApplicationContext context = new AnnotationConfigApplicationContext()) {
             context.register(Application.class);
             new ApplicationContextAotGenerator().processAheadOfTime(context, generation);
@@ -70,7 +65,7 @@ class LockedAotTest {
 
         assertThat(CLIENTS).hasValue(0);
         assertThat(RuntimeHintsPredicates.reflection().onType(LockedJob.class)).accepts(hints);
-        assertThat(files.getGeneratedFiles(Kind.CLASS))
+        assertThat(generation.getGeneratedFiles().getGeneratedFiles(Kind.CLASS))
                 .as("the proxy of the depot")
                 .anySatisfy((name, file) -> assertThat(name).contains("LockedAotTest$Depot$$SpringCGLIB"));
         assertThat(RuntimeHintsPredicates.reflection().onMethodInvocation(Parcel.class, "id"))

@@ -1,0 +1,37 @@
+package io.reactivelock.linters;
+
+import static com.google.errorprone.BugPattern.SeverityLevel.WARNING;
+import static com.google.errorprone.matchers.Matchers.allOf;
+import static com.google.errorprone.matchers.Matchers.anyOf;
+import static com.google.errorprone.matchers.Matchers.isSubtypeOf;
+import static com.google.errorprone.matchers.Matchers.not;
+
+import com.google.errorprone.BugPattern;
+import com.google.errorprone.VisitorState;
+import com.google.errorprone.bugpatterns.AbstractReferenceEquality;
+import com.google.errorprone.matchers.Matcher;
+import com.sun.source.tree.ExpressionTree;
+import java.util.Collection;
+import java.util.Map;
+
+/**
+ * Reports {@code ==} on values. Error Prone's ReferenceEquality also reports it on connections, proxies and failures,
+ * which the project compares by identity on purpose.
+ */
+@BugPattern(altNames = "ReferenceEquality", summary = "Compare values with equals", severity = WARNING)
+public final class ValueReferenceEquality extends AbstractReferenceEquality {
+    private static final long serialVersionUID = 1L;
+
+    private static final Matcher<ExpressionTree> VALUE = allOf(
+            not(isSubtypeOf(Enum.class)),
+            anyOf(
+                    isSubtypeOf(Comparable.class),
+                    isSubtypeOf(Record.class),
+                    isSubtypeOf(Collection.class),
+                    isSubtypeOf(Map.class)));
+
+    @Override
+    protected boolean matchArgument(ExpressionTree tree, VisitorState state) {
+        return VALUE.matches(tree, state);
+    }
+}
