@@ -65,7 +65,7 @@ record SpringApp(LockedService service, SplitBackend store) {
         pool.setJdbcUrl(
                 ChaosSql.of(r2dbcUrl).equals(ChaosSql.POSTGRES)
                         ? "jdbc:postgresql://" + location + "?socketTimeout=" + replyTimeout.toSeconds()
-                        : "jdbc:mariadb://" + location + "?allowPublicKeyRetrieval=true&socketTimeout="
+                        : "jdbc:mariadb://" + location + "?allowPublicKeyRetrieval=true&sslMode=DISABLED&socketTimeout="
                                 + replyTimeout.toMillis());
         pool.setUsername((String) address.getValue(ConnectionFactoryOptions.USER));
         pool.setPassword((String) address.getValue(ConnectionFactoryOptions.PASSWORD));

@@ -109,7 +109,7 @@ public final class Database implements AutoCloseable {
                 pair,
                 database.connect(),
                 pair.driver().startsWith("mysql-connector-j")
-                        ? database.jdbcUrl().replace("jdbc:mariadb:", "jdbc:mysql:") + "&sslMode=DISABLED"
+                        ? database.jdbcUrl().replace("jdbc:mariadb:", "jdbc:mysql:")
                         : database.jdbcUrl(),
                 pair.driver().equals("r2dbc-mysql") ? database.r2dbcMysqlUrl() : database.r2dbcMariadbUrl(),
                 // by default, Vert.x 5.2 leaks a socket whenever it falls back from an untrusted certificate

@@ -35,7 +35,7 @@ final class Database implements AutoCloseable {
         String[] login = server.getUserInfo().split(":", 2);
         HikariConfig config = new HikariConfig();
         config.setJdbcUrl("jdbc:mariadb://" + server.getHost() + ":" + server.getPort() + server.getPath()
-                + "?allowPublicKeyRetrieval=true");
+                + "?allowPublicKeyRetrieval=true&sslMode=DISABLED");
         config.setUsername(login[0]);
         config.setPassword(login.length == 2 ? login[1] : "");
         config.setMaximumPoolSize(size);

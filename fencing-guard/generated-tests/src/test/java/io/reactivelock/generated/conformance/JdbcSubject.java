@@ -28,7 +28,7 @@ final class JdbcSubject implements Subject {
     JdbcSubject(Environment environment, boolean hasGuard) {
         this.pool = environment.database().jdbcPool(Environment.POOL_SIZE);
         if (environment.database().server() == Server.MYSQL) {
-            pool.setJdbcUrl(pool.getJdbcUrl().replace("jdbc:mariadb:", "jdbc:mysql:") + "&sslMode=DISABLED");
+            pool.setJdbcUrl(pool.getJdbcUrl().replace("jdbc:mariadb:", "jdbc:mysql:"));
         }
         JdbcFencingGuard guard = JdbcFencingGuard.create(pool, environment.options());
         this.fenced = guard.dataSource();

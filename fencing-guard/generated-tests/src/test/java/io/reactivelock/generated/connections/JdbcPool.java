@@ -53,7 +53,7 @@ enum JdbcPool {
 
     /** Closes the borrowed connections too, where the pool can. */
     void close(DataSource pool) throws SQLException {
-        return switch (this) {
+        switch (this) {
             case TOMCAT -> ((org.apache.tomcat.jdbc.pool.DataSource) pool).close(true);
             case DBCP2 -> ((BasicDataSource) pool).close();
             default -> ((HikariDataSource) pool).close();

@@ -53,7 +53,7 @@ final class Site implements AutoCloseable {
 
     private void install(int at) {
         Jdbc.runAt(
-                isPostgres ? administratorUrl(at) : "jdbc:mariadb://127.0.0.1:" + at + "/?user=root",
+                isPostgres ? administratorUrl(at) : "jdbc:mariadb://127.0.0.1:" + at + "/?sslMode=DISABLED&user=root",
                 named(
                         "CREATE SCHEMA {shop}",
                         "CREATE USER {shop}",
@@ -92,7 +92,7 @@ final class Site implements AutoCloseable {
     private String administratorUrl(int at) {
         return isPostgres
                 ? "jdbc:postgresql://127.0.0.1:" + at + "/postgres?user=postgres&currentSchema=" + name
-                : "jdbc:mariadb://127.0.0.1:" + at + "/" + name + "?user=root";
+                : "jdbc:mariadb://127.0.0.1:" + at + "/" + name + "?sslMode=DISABLED&user=root";
     }
 
     private List<String> named(String... statements) {

@@ -278,7 +278,7 @@ class BareDriverTest {
             MySqlDatabase database = SERVER.server().newDatabase();
             database.execute("CREATE TABLE sale (id int PRIMARY KEY)", "INSERT INTO sale VALUES (1), (2), (3)");
             return new DriverManagerDataSource(
-                    "jdbc:%s://%s:%d/%s?useSSL=false&allowMultiQueries=true%s"
+                    "jdbc:%s://%s:%d/%s?sslMode=DISABLED&allowMultiQueries=true%s"
                             .formatted(driver, database.host(), database.port(), database.name(), options),
                     database.username(),
                     database.password());

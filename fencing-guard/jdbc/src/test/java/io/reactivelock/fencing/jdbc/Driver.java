@@ -114,7 +114,7 @@ enum Driver {
         MySqlDatabase user = ((MySqlGuardDatabase) database).user();
         return prepared(
                 (this == MARIADB ? "jdbc:mariadb" : "jdbc:mysql") + address + user.name()
-                        + "?allowPublicKeyRetrieval=true&useSSL=false",
+                        + "?allowPublicKeyRetrieval=true&sslMode=DISABLED",
                 user.username(),
                 user.password(),
                 MySqlGuardDatabase.setUp(settings));

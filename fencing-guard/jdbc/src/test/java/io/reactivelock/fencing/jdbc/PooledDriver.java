@@ -65,8 +65,8 @@ enum PooledDriver {
         MySqlDatabase user = OnMySql.DATABASE.user();
         String address = ("," + user.host() + ":" + user.port()).repeat(hosts).substring(1);
         return new DriverManagerDataSource(
-                "jdbc:" + scheme + "://" + address + "/" + user.name() + "?allowPublicKeyRetrieval=true&useSSL=false"
-                        + options,
+                "jdbc:" + scheme + "://" + address + "/" + user.name()
+                        + "?allowPublicKeyRetrieval=true&sslMode=DISABLED" + options,
                 user.username(),
                 user.password()) {
             // Hikari sets this timeout, which would apply to the whole JVM.

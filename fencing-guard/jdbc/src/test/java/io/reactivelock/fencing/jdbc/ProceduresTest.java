@@ -45,7 +45,7 @@ class ProceduresTest {
                 Consumer<Session> program) {
             String url = user.jdbcUrl().replace("jdbc:mariadb:", severalHosts ? balancing : plain);
             DataSource fenced = JdbcFencingGuard.create(
-                            new DriverManagerDataSource(url + "&allowMultiQueries=true&useSSL=false"),
+                            new DriverManagerDataSource(url + "&allowMultiQueries=true&sslMode=DISABLED"),
                             FencingGuardOptions.defaults().replyTimeout(PATIENCE))
                     .dataSource();
             BlockingLockClient.create(client).runWithLock(lock, lease -> {

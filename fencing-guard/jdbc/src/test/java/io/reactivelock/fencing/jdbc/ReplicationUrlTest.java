@@ -52,7 +52,7 @@ class ReplicationUrlTest {
         String hosts = database.host() + ":" + database.port()
                 + (scheme.endsWith("replication") ? "," + replica.host() + ":" + replica.port() : "");
         JdbcFencingGuard guard = JdbcFencingGuard.create(new DriverManagerDataSource(
-                "jdbc:" + scheme + "://" + hosts + "/" + database.name() + "?useSSL=false",
+                "jdbc:" + scheme + "://" + hosts + "/" + database.name() + "?sslMode=DISABLED",
                 database.username(),
                 database.password()));
         guard.createSchema();

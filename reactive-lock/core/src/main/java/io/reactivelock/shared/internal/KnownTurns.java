@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
@@ -72,12 +73,10 @@ public final class KnownTurns {
         if (around.isEmpty()) {
             return own == null ? List.of() : List.of(own);
         }
-        around.removeIf(
-                turn -> turn.equals(own) || !turn.token().forAnyResource().equals(token.forAnyResource()));
-        if (own != null) {
-            around.add(own);
-        }
-        return around;
+        Stream<TurnState> others = around.stream()
+                .filter(turn ->
+                        !turn.equals(own) && turn.token().forAnyResource().equals(token.forAnyResource()));
+        return Stream.concat(others, Stream.ofNullable(own)).toList();
     }
 
     /**

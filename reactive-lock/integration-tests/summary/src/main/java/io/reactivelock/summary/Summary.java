@@ -9,7 +9,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** The results of one build, or of both steps of the gate. */
@@ -22,9 +21,6 @@ final class Summary {
     private static final String LEFT_OUT =
             "Left out: linters, slow tests, stores other than one Redis and one PostgreSQL,"
                     + " and tools. -Dfull adds them.";
-
-    /** Matches the one reason for a skip that no fetched server removes. */
-    private static final Pattern NEWER_JAVA = Pattern.compile("needs? Java \\d+");
 
     private record Entry(Report report, TestResult test) {}
 
@@ -49,9 +45,6 @@ final class Summary {
     List<String> missed() {
         return Stream.concat(
                         with(Outcome.SKIPPED)
-                                .filter(entry -> !NEWER_JAVA
-                                        .matcher(entry.test().reason())
-                                        .find())
                                 .map(entry -> entry.test().type() + ": "
                                         + entry.test().reason()),
                         reports.stream()

@@ -78,7 +78,6 @@ class SummaryTest {
     void namesTheClassesThatLackedAServer() throws IOException {
         write("core", "a.LockTest", test("a.LockTest", ""));
         write("core", "a.StoresTest", test("a.StoresTest$OnPostgres", ""), test("a.StoresTest$OnEtcd", NO_ETCD));
-        write("core", "a.ThreadsTest", test("a.ThreadsTest", "<skipped message='the server is missing'/>"));
         Path mongo = write("mongodb", "a.MongoTest", test("a.MongoTest", ""));
         Files.writeString(mongo.resolveSibling("a.MongoTest-output.txt"), "Tests use an emulator of MongoDB, there\n");
 

@@ -74,7 +74,9 @@ record Site(String host, int port, String name, String user, String password, bo
     }
 
     String jdbcUrl() {
-        return (isMySql ? "jdbc:mariadb://%s:%d/%s?allowPublicKeyRetrieval=true" : "jdbc:postgresql://%s:%d/%s")
+        return (isMySql
+                        ? "jdbc:mariadb://%s:%d/%s?allowPublicKeyRetrieval=true&sslMode=DISABLED"
+                        : "jdbc:postgresql://%s:%d/%s")
                 .formatted(host, port, name);
     }
 
