@@ -39,9 +39,9 @@ public final class MongoLockBackend extends DelegatingLockBackend {
 
     private final MongoCollection<Document> records;
     private final LockNotes notes;
-    private final Runnable closeClient;
+    private final Mono<Void> closeClient;
 
-    private MongoLockBackend(MongoCollection<Document> records, Runnable closeClient, boolean trustRecordAge) {
+    private MongoLockBackend(MongoCollection<Document> records, Mono<Void> closeClient, boolean trustRecordAge) {
         super(new RecordLockBackend(new MongoRecordStore(records), Consistency.LINEARIZABLE, trustRecordAge));
         this.records = records;
         this.notes = new MongoNotes(records);
@@ -66,7 +66,7 @@ public final class MongoLockBackend extends DelegatingLockBackend {
                 "the connection string must be mongodb://user:password@host:port/database?options or its mongodb+srv://"
                         + " form, with valid options. Percent-encode @ : / ? # and % in a password");
         MongoClient client = MongoClients.create(MongoDefaults.settings(parsed).build());
-        return new MongoLockBackend(MongoDefaults.locks(client, parsed), client::close, true);
+        return new MongoLockBackend(MongoDefaults.locks(client, parsed), MongoDefaults.close(client), true);
     }
 
     /**
@@ -79,7 +79,7 @@ public final class MongoLockBackend extends DelegatingLockBackend {
     public static MongoLockBackend create(MongoCollection<Document> locks) {
         boolean limited = Objects.requireNonNull(locks, "locks").getTimeout(TimeUnit.MILLISECONDS) != null;
         return new MongoLockBackend(
-                limited ? locks : locks.withTimeout(OPERATION_TIMEOUT_SECONDS, TimeUnit.SECONDS), () -> {}, true);
+                limited ? locks : locks.withTimeout(OPERATION_TIMEOUT_SECONDS, TimeUnit.SECONDS), Mono.empty(), true);
     }
 
     /**
@@ -101,6 +101,6 @@ public final class MongoLockBackend extends DelegatingLockBackend {
     /** Closes the backend, and the MongoDB client if the backend opened it. */
     @Override
     public Mono<Void> close() {
-        return super.close().then(Mono.fromRunnable(closeClient));
+        return super.close().then(closeClient);
     }
 }

@@ -222,7 +222,7 @@ public final class Drivers {
                     .build());
             return OpenStore.withoutSchema(
                     MongoLockBackend.create(MongoDefaults.locks(client, parsed)).trustRecordAge(trustRecordAge),
-                    Mono.fromRunnable(client::close));
+                    MongoDefaults.close(client));
         }
 
         private static String encode(String text) {

@@ -9,6 +9,8 @@ import com.mongodb.reactivestreams.client.MongoCollection;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.bson.Document;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** The client's limits and the collection of the locks, for a connection string that does not set them. */
 public final class MongoDefaults {
@@ -41,5 +43,10 @@ public final class MongoDefaults {
         ClusterSettings cluster =
                 ClusterSettings.builder().applyConnectionString(address).build();
         return cluster.getMode() == ClusterConnectionMode.SINGLE ? TIMEOUT_SECONDS : 0;
+    }
+
+    /** Closes a client on another thread. The driver waits for the server, and would deadlock on one of its own. */
+    public static Mono<Void> close(MongoClient client) {
+        return Mono.<Void>fromRunnable(client::close).subscribeOn(Schedulers.boundedElastic());
     }
 }
