@@ -197,16 +197,16 @@ class ReactiveLockProviderTest {
         List<Runnable> extensions = new ArrayList<>();
         ScheduledThreadPoolExecutor manual = new ScheduledThreadPoolExecutor(0) {
             @Override
-            public ScheduledFuture<?> scheduleAtFixedRate(Runnable task, long delay, long period, TimeUnit unit) {
+            public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
                 extensions.add(task);
-                return schedule(() -> {}, 0, unit);
+                return super.schedule(() -> {}, 0, unit);
             }
         };
         LockProvider wrapped = new KeepAliveLockProvider(provider.withoutKeepAlive(), manual);
         run(wrapped, job("report", ofMinutes(10), ofMinutes(7)), () -> {
             for (int i = 0; i < 6; i++) {
                 time.advanceTimeBy(ofMinutes(5));
-                extensions.get(0).run();
+                extensions.removeFirst().run();
                 assertThat(isFree()).isFalse();
             }
         });
