@@ -196,13 +196,13 @@ final class Site implements AutoCloseable {
     String jdbcUrl() {
         return replicaPort == null
                 ? jdbcUrl(port)
-                : "jdbc:mariadb:replication://127.0.0.1:%d,127.0.0.1:%d/%s?user=%3$s"
+                : "jdbc:mariadb:replication://127.0.0.1:%d,127.0.0.1:%d/%s?sslMode=DISABLED&user=%3$s"
                         .formatted(port, replicaPort, name);
     }
 
     String jdbcUrl(int at) {
         return (isPostgres ? "jdbc:postgresql" : "jdbc:mariadb") + "://127.0.0.1:" + at + "/" + database() + "?user="
-                + name + (sharesSessions() ? "&prepareThreshold=0" : "");
+                + name + (isPostgres ? "" : "&sslMode=DISABLED") + (sharesSessions() ? "&prepareThreshold=0" : "");
     }
 
     String r2dbcUrl() {

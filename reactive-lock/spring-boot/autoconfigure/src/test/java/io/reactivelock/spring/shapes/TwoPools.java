@@ -75,6 +75,7 @@ final class TwoPools implements AutoCloseable {
         if (api == Api.JDBC) {
             HikariDataSource pool = jdbc.pool(second);
             pool.setReadOnly(access == Access.FLAG);
+            pool.addDataSourceProperty("readOnlyPropagatesToServer", "false"); // for MariaDB's driver
             pool.setConnectionInitSql(setUp);
             pool.setMaximumPoolSize(1);
             jdbc.start(
