@@ -203,7 +203,7 @@ class ReactiveLockProviderTest {
             }
         };
         LockProvider wrapped = new KeepAliveLockProvider(provider.withoutKeepAlive(), manual);
-        run(wrapped, job("report", ofMinutes(10), ofMinutes(7)), () -> {
+        run(wrapped, job("report", ofMinutes(10), ZERO), () -> {
             for (int i = 0; i < 6; i++) {
                 time.advanceTimeBy(ofMinutes(5));
                 extensions.removeFirst().run();
