@@ -67,9 +67,17 @@ final class BufferedBody {
     /** Emits the bytes, for each subscriber. */
     Flux<DataBuffer> content() {
         int slice = type.getType().equals("multipart") ? SLICE_SIZE : Math.max(1, bytes.length);
-        return Flux.range(0, (bytes.length + slice - 1) / slice)
-                .map(i -> ByteBuffer.wrap(bytes, i * slice, Math.min(slice, bytes.length - i * slice)))
+        return Flux.range(0, Math.ceilDiv(bytes.length, slice))
+                .map(i -> ByteBuffer.wrap(bytes, cut(i * slice), cut((i + 1) * slice) - cut(i * slice)))
                 .map(DefaultDataBufferFactory.sharedInstance::wrap);
+    }
+
+    /** Moves a cut out of a line break, because Spring 7.1 fails if one after a boundary spans two buffers. */
+    private int cut(int index) {
+        if (index >= bytes.length) {
+            return bytes.length;
+        }
+        return index > 0 && bytes[index - 1] == '\r' ? index - 1 : index;
     }
 
     /** Returns the bytes for the fingerprint. */

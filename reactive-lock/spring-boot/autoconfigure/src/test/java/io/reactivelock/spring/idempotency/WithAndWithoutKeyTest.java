@@ -52,6 +52,7 @@ class WithAndWithoutKeyTest implements HandlerTable {
                 RunningTill.newSchema(),
                 "spring.r2dbc.properties.options=default_transaction_isolation=repeatable read",
                 "spring.r2dbc.pool.max-size=5",
+                "spring.webflux.multipart.max-parts=-1",
                 "reactive-lock.idempotency.max-memory=2MB");
     }
 
