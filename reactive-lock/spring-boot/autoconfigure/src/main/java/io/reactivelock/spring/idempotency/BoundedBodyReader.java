@@ -39,7 +39,8 @@ final class BoundedBodyReader {
                     .all(fits -> fits)
                     .filter(fits -> fits)
                     .map(fits -> reader.take())
-                    .doOnDiscard(DataBuffer.class, DataBufferUtils::release);
+                    // A method reference would link to a superclass that only Spring 7.1 has.
+                    .doOnDiscard(DataBuffer.class, buffer -> DataBufferUtils.release(buffer));
         });
     }
 
