@@ -28,7 +28,8 @@ record Database(String url, String username, String password) {
     static Database mariaDb() {
         MySqlFlavour.MARIADB.missing().ifPresent(Assumptions::abort);
         MySqlDatabase database = MySqlServer.shared(MySqlFlavour.MARIADB).newDatabase();
-        String url = "jdbc:mariadb://%s:%d/%s".formatted(database.host(), database.port(), database.name());
+        String url =
+                "jdbc:mariadb://%s:%d/%s?sslMode=DISABLED".formatted(database.host(), database.port(), database.name());
         return new Database(url, database.username(), database.password());
     }
 

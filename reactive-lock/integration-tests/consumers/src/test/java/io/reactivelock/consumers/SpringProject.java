@@ -13,9 +13,12 @@ import java.util.List;
  * @param boot the version of Spring Boot
  */
 record SpringProject(String boot) {
-    /** The newest one, and the newest of the oldest supported line of each major version. */
+    /** One release of each supported line. */
     static final List<SpringProject> ALL = List.of(
-            new SpringProject(BootProject.BOOT_4), new SpringProject("4.0.9"), new SpringProject(BootProject.BOOT_3));
+            new SpringProject(BootProject.BOOT_4),
+            new SpringProject(BootProject.PREVIOUS_BOOT),
+            new SpringProject("4.0.9"),
+            new SpringProject(BootProject.BOOT_3));
 
     private static final String PAGE = "docs/spring.md";
     private static final Path TRIAL = Path.of("src", "test", "pages", "spring.java");

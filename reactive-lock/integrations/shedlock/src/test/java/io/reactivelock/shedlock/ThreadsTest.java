@@ -103,8 +103,7 @@ class ThreadsTest {
     }
 
     @Test
-    @DisplayName("hold no monitor while they wait, which would pin a virtual thread")
-    @SuppressWarnings("deprecation") // Thread.threadId() needs JDK 19
+    @DisplayName("hold no monitor while they wait")
     void holdsNoMonitorWhileWaiting() throws Exception {
         SimpleLock lock = provider.lock(job("report")).orElseThrow();
         for (LockOperation call : List.of(LockOperation.TRY_ACQUIRE, LockOperation.RELEASE)) {
@@ -117,7 +116,7 @@ class ThreadsTest {
             thread.start();
             waitUntil(() -> store.calls(call) > before && thread.getState() == Thread.State.WAITING);
 
-            long[] id = {thread.getId()};
+            long[] id = {thread.threadId()};
             assertThat(ManagementFactory.getThreadMXBean()
                             .getThreadInfo(id, true, false)[0]
                             .getLockedMonitors())

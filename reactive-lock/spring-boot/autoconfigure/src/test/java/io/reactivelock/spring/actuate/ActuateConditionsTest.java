@@ -139,13 +139,13 @@ class ActuateConditionsTest {
     }
 
     @Test
+    @SuppressWarnings("deprecation") // this test also runs on Spring Boot 4.0
     void skipsObservationsThatWouldOnlyProduceMeters() {
         ApplicationContextRunner metered = locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withBean(ObservationRegistry.class, ObservationRegistry::create)
                 .withBean(
                         DefaultMeterObservationHandler.class,
-                        () -> DefaultMeterObservationHandler.builder(new SimpleMeterRegistry())
-                                .build());
+                        () -> new DefaultMeterObservationHandler(new SimpleMeterRegistry()));
 
         metered.run(context -> assertThat(isObserved(context)).isFalse());
         metered.withBean("tracing", ObservationHandler.class, () -> context -> true)
