@@ -135,7 +135,7 @@ jobs:
             minutes: 90
             run: .ci/versions ZooKeeper
             keep: '**/surefire-reports/'
-          - name: Redis backend on Lettuce 6.8, 7.5 and 7.7
+          - name: Redis backend on Lettuce 6.8, 7.5 and 7.9
             minutes: 60
             run: set -o pipefail; .ci/lettuce | tee lettuce.log
             keep: lettuce.log

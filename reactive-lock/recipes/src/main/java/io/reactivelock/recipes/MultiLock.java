@@ -119,7 +119,7 @@ public final class MultiLock {
             NavigableMap<Integer, Subscription> callsByDepth,
             JointRelease outerReleases,
             Function<? super HeldLocks, ? extends Mono<? extends T>> work) {
-        JointRelease releases = outerReleases.with(held.get(held.size() - 1));
+        JointRelease releases = outerReleases.with(held.getLast());
         if (held.size() == names.size()) {
             return Flux.fromIterable(held)
                     .concatMap(Lease::failIfLost)

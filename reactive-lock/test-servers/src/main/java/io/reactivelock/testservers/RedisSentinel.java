@@ -88,7 +88,7 @@ public final class RedisSentinel implements AutoCloseable {
         config.addAll(configLines);
         config.addAll(furtherLines);
         servers.add(EmbeddedRedis.start(environment, config));
-        return servers.get(servers.size() - 1).port();
+        return servers.getLast().port();
     }
 
     private void startSentinels() {

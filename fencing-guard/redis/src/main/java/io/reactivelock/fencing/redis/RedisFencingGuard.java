@@ -80,7 +80,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
      * Creates a guard with default options.
      *
      * @param commands Lettuce's reactive commands of a standalone server, a master or a Cluster; the guard does not
-     *     close the connection
+     *     close the connection. Before Lettuce 7.8, {@code connection.reactive()} returns them
      * @return the guard
      */
     public static RedisFencingGuard create(RedisScriptingReactiveCommands<String, String> commands) {
@@ -91,7 +91,7 @@ public final class RedisFencingGuard extends RecordFencingGuard {
      * Creates a guard with the given options.
      *
      * @param commands Lettuce's reactive commands of a standalone server, a master or a Cluster; the guard does not
-     *     close the connection
+     *     close the connection. Before Lettuce 7.8, {@code connection.reactive()} returns them
      * @param options the number of grants, the cleanup age and the observer; the timeouts are ignored
      * @return the guard
      */

@@ -60,7 +60,7 @@ final class RunningJob {
             throw new IllegalStateException("this thread holds no lock of a ReactiveLockProvider; call currentLease()"
                     + " inside the locked job, on its own thread");
         }
-        return jobs.get(jobs.size() - 1);
+        return jobs.getLast();
     }
 
     static RunningJob named(String name) {

@@ -133,7 +133,7 @@ final class MySqlWrite {
                     sql);
         }
         int end = tokens.get(tail - 1).end();
-        String rest = sql.substring(end, tokens.get(tokens.size() - 1).end());
+        String rest = sql.substring(end, tokens.getLast().end());
         if (where == tokens.size()) {
             return sql.substring(0, end) + " WHERE " + condition + " " + rest;
         }
@@ -184,8 +184,8 @@ final class MySqlWrite {
             }
             depth += first == '(' ? 1 : 0;
         }
-        if (tokens.get(tokens.size() - 1).text().equals(";")) {
-            tokens.remove(tokens.size() - 1);
+        if (tokens.getLast().text().equals(";")) {
+            tokens.removeLast();
         }
         return depth == 0 ? tokens : List.of();
     }

@@ -13,7 +13,7 @@ import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the socket, session id and reconnect options of MySQL Connector/J 8.4 to 9.7 by reflection, for
+ * Reads the socket, session id and reconnect options of MySQL Connector/J 8.4 to 26.10 by reflection, for
  * {@link JdbcDrivers}. Stateless.
  *
  * <p>With a multi-host URL, the driver hides the physical {@code ConnectionImpl} behind a dynamic proxy. A pool that

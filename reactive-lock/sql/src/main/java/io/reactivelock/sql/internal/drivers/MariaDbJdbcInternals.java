@@ -11,7 +11,7 @@ import java.sql.Connection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the socket, session id and options of MariaDB Connector/J 3.5 by reflection, for {@link JdbcDrivers}. With a
+ * Reads the socket, session id and options of MariaDB Connector/J 3.5 to 4 by reflection, for {@link JdbcDrivers}. With a
  * multi-host URL, the connection's client delegates to the client of the current host. Stateless.
  */
 final class MariaDbJdbcInternals implements JdbcDriver {

@@ -15,7 +15,7 @@ import javax.sql.XAConnection;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The adapter through which {@link KnownPools} uses Agroal 2.8 to 3.0, the pool of Quarkus. It works by reflection.
+ * The adapter through which {@link KnownPools} uses Agroal 2.8 to 3.3, the pool of Quarkus. It works by reflection.
  *
  * <p>By default, Agroal does not notice a closed connection, and its public {@code flush} would replace healthy ones
  * too. An eviction therefore sets the connection's {@code ConnectionHandler} to the state {@code FLUSH}, so that Agroal
