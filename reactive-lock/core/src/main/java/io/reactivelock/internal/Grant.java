@@ -87,12 +87,6 @@ final class Grant {
         return reply.tokens() > 1;
     }
 
-    /** Returns the fence that the backend advanced to the next token, or null. */
-    @Nullable
-    Object advancedFence() {
-        return isUnused() ? reply.fence() : null;
-    }
-
     long takeToken() {
         return reply.token() + leases++;
     }

@@ -15,15 +15,8 @@ public sealed interface AttemptResult {
      * @param contended whether other holders wait in the lock's queue, as far as the backend knows
      * @param leaseTime how long the server actually keeps the lock, counted from the request: at least the requested
      *     time, or less if the server cannot keep it that long
-     * @param fence the key of the fence that this grant advanced to its first token and its holder in the same commit,
-     *     as returned by {@code FencingGuard.fence()}; null if the holder must advance the fence itself
      */
-    record Granted(
-            long token,
-            int tokens,
-            boolean contended,
-            Duration leaseTime,
-            @Nullable Object fence) implements AttemptResult {
+    record Granted(long token, int tokens, boolean contended, Duration leaseTime) implements AttemptResult {
         /**
          * Creates a grant. The token must be positive, and the lease time must not be null.
          *
@@ -33,28 +26,12 @@ public sealed interface AttemptResult {
          * @param contended whether other holders wait in the lock's queue, as far as the backend knows
          * @param leaseTime how long the server actually keeps the lock, counted from the request: at least the
          *     requested time, or less if the server cannot keep it that long
-         * @param fence the key of the fence that this grant advanced to its first token and its holder in the same
-         *     commit, as returned by {@code FencingGuard.fence()}; null if the holder must advance the fence itself
          */
         public Granted {
             if (token < 1) {
                 throw new IllegalArgumentException("the token of a grant must be positive, but was " + token);
             }
             Objects.requireNonNull(leaseTime, "leaseTime");
-        }
-
-        /**
-         * Creates a grant that advanced no fence.
-         *
-         * @param token the value of the fencing token, positive
-         * @param tokens the number of consecutive values that this grant reserves, starting at the token; 1 or more. No
-         *     other grant gets them, and later grants get higher values
-         * @param contended whether other holders wait in the lock's queue, as far as the backend knows
-         * @param leaseTime how long the server actually keeps the lock, counted from the request: at least the
-         *     requested time, or less if the server cannot keep it that long
-         */
-        public Granted(long token, int tokens, boolean contended, Duration leaseTime) {
-            this(token, tokens, contended, leaseTime, null);
         }
     }
 

@@ -12,7 +12,6 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientDisposedException;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
-import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -286,20 +285,6 @@ class LocalHandOffTest {
 
         assertThat(tokens()).containsExactly(7L, 20L);
         assertThat(last().isValid()).isTrue();
-    }
-
-    @Test // E2
-    void onlyTheFirstLeaseOfAGrantHasAdvancedItsFence() {
-        acquire();
-        acquire();
-        backend.attempts
-                .get(0)
-                .tryEmitValue(new AttemptResult.Granted(7, 2, false, REQUEST.leaseTime(), "fence"))
-                .orThrow();
-        last().release().subscribe();
-
-        assertThat(leases).extracting(lease -> lease.hasAdvanced("fence")).containsExactly(true, false);
-        assertThat(leases.get(0).hasAdvanced("another fence")).isFalse();
     }
 
     @Test // G7

@@ -26,7 +26,7 @@ final class Purchases implements AutoCloseable {
         this.guard = R2dbcFencingGuard.create(pool);
     }
 
-    /** Keeps the lock and the guard in one database, so that the grant advances the fence. */
+    /** Keeps the lock and the guard in one database. */
     static Purchases inOneDatabase(String url) {
         ConnectionPool pool = DatabaseLock.pool(url);
         PostgresLockBackend backend = PostgresLockBackend.create(pool);

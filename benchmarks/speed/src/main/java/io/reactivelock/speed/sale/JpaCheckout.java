@@ -60,21 +60,19 @@ final class JpaCheckout {
     static Checkout fenced(Servers servers) {
         HikariDataSource pool = servers.jdbcPool();
         LockClient client = LockClient.create(RedisLockBackend.create(servers.redis()));
-        return guarded(pool, JdbcFencingGuard.create(pool), client, BlockingLockClient.create(client));
+        return guarded(pool, client);
     }
 
-    /** The client names the guard, so that the grant also advances the fence. */
     static Checkout sameDatabase(Servers servers) {
         HikariDataSource pool = servers.jdbcPool();
-        JdbcFencingGuard guard = JdbcFencingGuard.create(pool);
         LockClient client = LockClient.create(JdbcLockBackend.create(pool).replyTimeout(Servers.REPLY_TIMEOUT));
-        return guarded(pool, guard, client, BlockingLockClient.create(client).guard(guard));
+        return guarded(pool, client);
     }
 
-    private static Checkout guarded(
-            HikariDataSource pool, JdbcFencingGuard guard, LockClient client, BlockingLockClient blocking) {
+    private static Checkout guarded(HikariDataSource pool, LockClient client) {
+        BlockingLockClient blocking = BlockingLockClient.create(client);
         Locks locks = (order, work) -> blocking.runWithLock(order.request(), lease -> work.run());
-        return on(guard.dataSource(), locks, () -> {
+        return on(JdbcFencingGuard.create(pool).dataSource(), locks, () -> {
             client.close().block();
             pool.close();
         });

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import javax.sql.DataSource;
-import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -44,9 +43,6 @@ import reactor.core.publisher.Mono;
  * With HikariCP, it opens up to six beside the pool, with the pool's settings. From any other {@code DataSource}, it
  * takes up to three and keeps them until {@link #close()}. {@link #sessions} changes these numbers.
  *
- * <p>On PostgreSQL, a grant can advance the fence of a guard on the same {@code HikariDataSource}, which saves a commit.
- * It does so for a caller that names that guard, as with {@code BlockingLockClient.guard}.
- *
  * <p>Each running call blocks a thread of the backend. Results arrive on these threads, or on Reactor's parallel
  * scheduler; do not block them. This class is thread-safe.
  *
@@ -64,9 +60,6 @@ public final class JdbcLockBackend implements LockBackend {
     private final LockBackend locks;
     private final Mono<Void> createSchema;
 
-    /** Null if a grant cannot advance the guard's fence. */
-    private final @Nullable SharedFence fence;
-
     private JdbcLockBackend(Source source, Database database, BackendTimes times, boolean polls, int size) {
         this.source = source;
         this.database = database;
@@ -80,8 +73,6 @@ public final class JdbcLockBackend implements LockBackend {
                     .replyTimeout(times.replyTimeout());
             this.locks = postgres;
             this.createSchema = postgres.createSchema();
-            DataSource pool = source.poolWithSameTables().orElse(null);
-            this.fence = pool == null ? null : new SharedFence(pool, sessions);
         } else {
             MySqlLockBackend mysql = MySqlLockBackend.create(sessions)
                     .claimTime(times.claimTime())
@@ -89,7 +80,6 @@ public final class JdbcLockBackend implements LockBackend {
                     .polling(polls);
             this.locks = mysql;
             this.createSchema = mysql.createSchema();
-            this.fence = null;
         }
     }
 
@@ -191,8 +181,7 @@ public final class JdbcLockBackend implements LockBackend {
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        Mono<AttemptResult> attempt = locks.tryAcquire(command);
-        return fence == null ? attempt : fence.advancing(attempt);
+        return locks.tryAcquire(command);
     }
 
     @Override
@@ -207,7 +196,7 @@ public final class JdbcLockBackend implements LockBackend {
 
     @Override
     public Optional<WaitQueue> waitQueue() {
-        return fence == null ? locks.waitQueue() : locks.waitQueue().map(fence::advancing);
+        return locks.waitQueue();
     }
 
     @Override

@@ -21,11 +21,6 @@ interface Source {
     /** Returns the JDBC URL, if it is known without a connection. */
     Optional<String> url();
 
-    /** Returns the application's pool if all its connections are known to see the same tables as these. */
-    default Optional<DataSource> poolWithSameTables() {
-        return Optional.empty();
-    }
-
     static Source of(DataSource dataSource) throws SQLException {
         return KnownPools.unpooledSource(dataSource)
                 .<Source>map(BesidePool::new)
@@ -61,11 +56,6 @@ interface Source {
         @Override
         public Optional<String> url() {
             return unpooled.url();
-        }
-
-        @Override
-        public Optional<DataSource> poolWithSameTables() {
-            return unpooled.poolWithSameTables();
         }
     }
 

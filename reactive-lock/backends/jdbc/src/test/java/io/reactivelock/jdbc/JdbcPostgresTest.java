@@ -8,10 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.util.Credentials;
 import io.reactivelock.LockBackendException;
-import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.testservers.PostgresServer;
-import javax.sql.DataSource;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -53,29 +50,6 @@ class JdbcPostgresTest extends AllContracts {
         pool.setCredentialsProvider(() -> valid);
 
         acquiresRenewsAndReleases(store.backend(pool));
-    }
-
-    @Test
-    @DisplayName("E2: a grant advances the fence of its pool, but not that of a subclass, which may switch schemas")
-    void advancesOnlyTheFenceOfAPlainPool() {
-        store.query("CREATE TABLE fencing_guard (); CREATE FUNCTION fencing_guard_try_advance_2(text, bigint, text)"
-                + " RETURNS boolean LANGUAGE sql AS 'SELECT true'");
-        HikariDataSource pool = store.pool();
-        try (HikariDataSource subclass = new HikariDataSource() {}) {
-            pool.copyStateTo(subclass);
-
-            assertThat(grant("own", pool, pool).fence()).isSameAs(pool);
-            assertThat(grant("other", pool, store.pool()).fence()).isNull();
-            assertThat(grant("subclass", subclass, subclass).fence()).isNull();
-        }
-    }
-
-    private Granted grant(String name, DataSource ofBackend, DataSource ofGuard) {
-        return (Granted) store.backend(ofBackend)
-                .tryAcquire(command(name))
-                .contextWrite(context -> context.put(ofGuard, true))
-                .blockOptional(PATIENCE)
-                .orElseThrow();
     }
 
     @Test

@@ -49,7 +49,7 @@ final class MySqlConnections extends BackendConnections {
     /** Sends an attempt, and emits its row. Only an attempt that joins the queue can have to confirm a hand-off. */
     Mono<AttemptResult> attempt(
             HandOffClaimer claimer, Holder holder, MySqlCall<AttemptResult> call, boolean joinsQueue) {
-        return onlyRow(call, joinsQueue ? claimer.enqueue(holder, call, () -> call) : onPool(call));
+        return onlyRow(call, joinsQueue ? claimer.enqueue(holder, call) : onPool(call));
     }
 
     private static <T> Mono<T> onlyRow(MySqlCall<T> call, Mono<List<T>> reply) {

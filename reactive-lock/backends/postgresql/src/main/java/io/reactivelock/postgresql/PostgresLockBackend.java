@@ -22,11 +22,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.context.ContextView;
 
 /**
  * A lock backend for PostgreSQL 13 or newer, using R2DBC.
@@ -181,38 +180,25 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
 
     @Override
     public Mono<AttemptResult> tryAcquire(AcquireCommand command) {
-        return attempt(command, fence -> call(LockCalls.acquire(command, Duration.ZERO, "", Duration.ZERO, fence)));
+        return attempt(command, () -> call(LockCalls.acquire(command, Duration.ZERO, "", Duration.ZERO)));
     }
 
     @Override
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         Duration claimTime = times.claimTimeFor(command.leaseTime());
-        Function<@Nullable Object, SqlCall<AttemptResult>> call =
-                fence -> LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime, fence);
-        // The dedicated connection may see another table of fences than the pool, so it advances none.
-        return attempt(command, fence -> claimer.enqueue(command.holder(), call.apply(fence), () -> call.apply(null)));
+        return attempt(
+                command,
+                () -> claimer.enqueue(
+                        command.holder(), LockCalls.acquire(command, heardIn(checkInterval), channel, claimTime)));
     }
 
     /** Sends the general statement, unless the lock is probably free and the cheapest statement takes it. */
-    private Mono<AttemptResult> attempt(
-            AcquireCommand command, Function<@Nullable Object, Mono<List<AttemptResult>>> general) {
-        return Mono.deferContextual(context -> {
-                    Object fence = fence(context);
-                    if (freed.remove(command.name()) && LockCalls.isUsual(command)) {
-                        return call(LockCalls.retake(command, fence))
-                                .flatMap(rows -> rows.isEmpty() ? general.apply(fence) : Mono.just(rows));
-                    }
-                    return general.apply(fence);
-                })
-                .map(rows -> rows.get(0));
-    }
-
-    /**
-     * Returns the fence to advance with the grant, if any. The guard's {@code withLock} uses its pool as the context
-     * key.
-     */
-    private @Nullable Object fence(ContextView context) {
-        return context.hasKey(pool) ? pool : null;
+    private Mono<AttemptResult> attempt(AcquireCommand command, Supplier<Mono<List<AttemptResult>>> general) {
+        return Mono.defer(() -> freed.remove(command.name()) && LockCalls.isUsual(command)
+                        ? call(LockCalls.retake(command))
+                                .flatMap(rows -> rows.isEmpty() ? general.get() : Mono.just(rows))
+                        : general.get())
+                .map(List::getFirst);
     }
 
     /** Returns the check interval of a waiter, shortened if notifications do not arrive. */

@@ -54,7 +54,7 @@ final class PostgresPermits extends SqlPermits {
     public Mono<AttemptResult> enqueue(AcquireCommand command, Duration checkInterval) {
         return Mono.defer(() -> {
             SqlCall<AttemptResult> call = acquire(command, locks.heardIn(checkInterval));
-            return claimer.enqueue(command.holder(), call, () -> call).map(rows -> rows.get(0));
+            return claimer.enqueue(command.holder(), call).map(rows -> rows.get(0));
         });
     }
 
@@ -74,7 +74,7 @@ final class PostgresPermits extends SqlPermits {
                 command.name(),
                 ACQUIRE,
                 parameters,
-                row -> LockCalls.attempt(SqlValues.value(row, 0, Long[].class), command.leaseTime(), null));
+                row -> LockCalls.attempt(SqlValues.value(row, 0, Long[].class), command.leaseTime()));
     }
 
     @Override

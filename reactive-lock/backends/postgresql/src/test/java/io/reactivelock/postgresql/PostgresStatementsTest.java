@@ -9,10 +9,12 @@ import static io.reactivelock.postgresql.PostgresFixture.CHECK;
 import static io.reactivelock.postgresql.PostgresFixture.LEASE;
 import static io.reactivelock.postgresql.PostgresFixture.command;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.StartupChecks;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
@@ -60,7 +62,7 @@ class PostgresStatementsTest {
     @DisplayName("a later cycle takes two plain updates, and its token is above all reserved tokens")
     void aLaterCycleTakesTwoPlainUpdates() {
         fixture.execute("UPDATE reactive_lock SET token = 9000000000000000000, tokens = 5;"
-                + " DROP FUNCTION reactive_lock_acquire_3");
+                + " DROP FUNCTION reactive_lock_acquire_4");
 
         assertThat(inStatements(1, attempt(second))).isEqualTo(new Granted(9000000000000000005L, 1, false, LEASE));
         assertThat(fixture.query("SELECT tokens FROM reactive_lock")).isEqualTo("1");
@@ -147,7 +149,7 @@ class PostgresStatementsTest {
         Holder waiter = holder();
         Connection joining = get(Mono.from(fixture.factory().create()));
         Mono.from(joining.beginTransaction())
-                .thenMany(Flux.defer(() -> LockCalls.acquire(command("a", waiter), PATIENCE, "c", LEASE, null)
+                .thenMany(Flux.defer(() -> LockCalls.acquire(command("a", waiter), PATIENCE, "c", LEASE)
                         .on(joining)))
                 .blockLast(PATIENCE);
 
@@ -164,25 +166,13 @@ class PostgresStatementsTest {
     }
 
     @Test
-    @DisplayName("E2: a later grant advances the fence in its own statement, and reports a fence that it skipped")
-    void aLaterGrantAdvancesTheFenceInItsOwnStatement() {
-        fixture.execute("CREATE TABLE fencing_guard (resource text, token bigint, holder text);"
-                + " CREATE FUNCTION fencing_guard_try_advance_2(text, bigint, text) RETURNS boolean LANGUAGE sql AS $$"
-                + " INSERT INTO " + fixture.schema + ".fencing_guard SELECT $1, $2, $3"
-                + " WHERE NOT EXISTS (SELECT FROM " + fixture.schema + ".fencing_guard) RETURNING true;"
-                + " SELECT EXISTS (SELECT FROM " + fixture.schema + ".fencing_guard WHERE token = $2) $$");
+    @DisplayName("the probe at startup finds a schema that lacks only this release's function for an attempt")
+    void theStartupProbeFindsAnOutdatedSchema() {
+        fixture.execute("DROP FUNCTION reactive_lock_acquire_4");
+        Mono<Void> probe = StartupChecks.probeLockSchema(backend);
 
-        Granted advanced = fencedGrant(second);
-        assertThat(advanced.fence()).isSameAs(counted);
-        assertThat(fixture.query("SELECT concat_ws(' ', resource, token, holder) FROM fencing_guard"))
-                .isEqualTo("a " + advanced.token() + " " + second);
-
-        get(backend.release("a", second));
-        assertThat(fencedGrant(holder()).fence()).isNull();
-    }
-
-    private Granted fencedGrant(Holder holder) {
-        return (Granted) inStatements(1, attempt(holder).contextWrite(context -> context.put(counted, true)));
+        assertThatThrownBy(() -> get(probe)).hasMessageContaining("run createSchema()");
+        backend.createSchema().then(probe).block(PATIENCE);
     }
 
     private Mono<AttemptResult> attempt(Holder holder) {

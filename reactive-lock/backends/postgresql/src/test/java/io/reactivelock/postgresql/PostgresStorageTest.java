@@ -62,7 +62,7 @@ class PostgresStorageTest {
 
     /** Returns the client's own statements, each in a separate transaction. */
     private static String cycle(String name) {
-        return "EXECUTE $sql$" + LockCalls.TAKE_UNFENCED + "$sql$ USING " + name
+        return "EXECUTE $sql$" + LockCalls.TAKE + "$sql$ USING " + name
                 + ", me, 30000::bigint, 0::bigint, '', 0::bigint; COMMIT;" + "EXECUTE $sql$" + LockCalls.FREE
                 + "$sql$ USING " + name + ", me; COMMIT;";
     }

@@ -11,17 +11,21 @@ import reactor.core.publisher.Mono;
 public final class StartupChecks {
     private StartupChecks() {}
 
-    /** Fails if a part of the lock schema is missing. It releases nothing, because no lease has this holder. */
+    /** Fails if the schema lacks this release's routines for locks. It takes one lock for a moment. */
     public static Mono<Void> probeLockSchema(LockBackend backend) {
-        return backend.release("reactive-lock:schema", new Holder(0, 0)).then();
+        return takeAndRelease(backend, "reactive-lock:schema");
     }
 
-    /** Fails if the schema lacks this release's routine that acquires permits. It takes one permit for a moment. */
+    /** Fails if the schema lacks this release's routines for permits. It takes one permit for a moment. */
     public static Mono<Void> probePermitSchema(LockBackend backend) {
-        AcquireCommand probe =
-                new AcquireCommand("reactive-lock:permit-schema", new Holder(0, 0), Duration.ofSeconds(1), 0, 1);
         return Mono.justOrEmpty(backend.permits())
-                .flatMap(permits -> permits.tryAcquire(probe).then(permits.release(probe.name(), probe.holder())))
+                .flatMap(permits -> takeAndRelease(permits, "reactive-lock:permit-schema"));
+    }
+
+    private static Mono<Void> takeAndRelease(LockBackend backend, String name) {
+        AcquireCommand probe = new AcquireCommand(name, new Holder(0, 0), Duration.ofSeconds(1), 0, 1);
+        return backend.tryAcquire(probe)
+                .then(backend.release(name, probe.holder()))
                 .then();
     }
 

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
@@ -73,21 +72,16 @@ public final class HandOffClaimer {
         return attempt == null ? Sinks.empty() : attempt.handedOff;
     }
 
-    /**
-     * Sends an attempt that acquires the lock, claims its hand-off, or else joins or stays in the database's queue.
-     *
-     * @param dedicated creates the same attempt for the dedicated connection, whose settings may differ from the pool's
-     */
-    public Mono<List<AttemptResult>> enqueue(
-            Holder holder, BackendCall<AttemptResult> pooled, Supplier<BackendCall<AttemptResult>> dedicated) {
+    /** Sends an attempt that acquires the lock, claims its hand-off, or else joins or stays in the database's queue. */
+    public Mono<List<AttemptResult>> enqueue(Holder holder, BackendCall<AttemptResult> call) {
         return Mono.using(
                 () -> begin(holder),
                 attempt -> {
                     Mono<List<AttemptResult>> fallback = attempt.handedOff
                             .asMono()
                             .then(fallbackDelay)
-                            .then(Mono.defer(() -> attempt.sendOn(Route.DEDICATED, dedicated.get())));
-                    return Mono.firstWithSignal(fallback, attempt.sendOn(Route.POOL, pooled))
+                            .then(Mono.defer(() -> attempt.sendOn(Route.DEDICATED, call)));
+                    return Mono.firstWithSignal(fallback, attempt.sendOn(Route.POOL, call))
                             .doOnNext(rows -> forgetIfGranted(holder, rows));
                 },
                 attempt -> end(holder, attempt));

@@ -1,17 +1,10 @@
 package io.reactivelock.spring.jdbc;
 
-import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.FencingToken;
-import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
-import io.reactivelock.blocking.HeldLock;
-import io.reactivelock.fencing.FencingGuardObserver;
-import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
@@ -19,21 +12,15 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
-import java.sql.Connection;
-import java.sql.SQLException;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.UUID;
-import java.util.concurrent.CopyOnWriteArrayList;
 import javax.sql.DataSource;
 import org.hibernate.CacheMode;
 import org.hibernate.Session;
 import org.hibernate.annotations.NamedQuery;
 import org.hibernate.annotations.NaturalId;
 import org.hibernate.annotations.NaturalIdCache;
-import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -52,7 +39,6 @@ import org.springframework.core.env.Environment;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.jdbc.datasource.LazyConnectionDataSourceProxy;
-import org.springframework.jdbc.datasource.SingleConnectionDataSource;
 import org.springframework.orm.jpa.EntityManagerHolder;
 import org.springframework.orm.jpa.JpaTransactionManager;
 import org.springframework.orm.jpa.SharedEntityManagerCreator;
@@ -74,75 +60,11 @@ class JpaOnPostgresTest extends JpaContract {
     }
 
     @Test
-    @DisplayName("E2: the grant of a locked method advances the fence, and the sale does not repeat that")
-    void theGrantAdvancesTheFence() {
-        String sku = newItem();
-
-        sales.sell(sku, () -> assertThat(isAdvancedOnlyByGrant("item:" + sku)).isTrue());
-    }
-
-    @Test
     void anUnfencedMethodCreatesNoFence() {
         sales.lockUnfenced("unfenced", () -> {});
 
         assertThat(other.queryForList("SELECT resource FROM fencing_guard", String.class))
                 .doesNotContain("item:unfenced");
-    }
-
-    @Test
-    @DisplayName("E2: a single try advances with its grant, and neither a write nor a second pool repeats that")
-    void noOtherCallRepeatsTheAdvanceOfTheGrant() throws SQLException {
-        List<String> advances = new CopyOnWriteArrayList<>();
-        FencingGuardOptions observed = FencingGuardOptions.defaults().observer(new FencingGuardObserver() {
-            @Override
-            public void advanced(String resource, FencingToken token, Duration took) {
-                advances.add(resource);
-            }
-        });
-        DataSource pool = (DataSource) context.getBean(JdbcFencingGuard.class).fence();
-        JdbcFencingGuard guard = JdbcFencingGuard.create(pool, observed);
-        JdbcFencingGuard second = JdbcFencingGuard.create(Objects.requireNonNull(other.getDataSource()), observed);
-        BlockingLockClient locks = context.getBean(BlockingLockClient.class).guard(guard);
-
-        try (HeldLock held =
-                locks.tryAcquire(LockRequest.of("tried").waitTime(PATIENCE)).orElseThrow()) {
-            assertThat(isAdvancedOnlyByGrant("tried")).isTrue();
-            new JdbcTemplate(second.dataSource()).execute("SELECT 1");
-            new JdbcTemplate(guard.dataSource()).execute("SELECT 1");
-            guard.write("tried", held.lease().token(), connection -> true);
-        }
-
-        assertThat(advances).isEmpty();
-    }
-
-    @Test
-    @DisplayName("E2: the holder advances by itself if its grant has skipped a locked fence")
-    void theFirstStatementAdvancesASkippedFence() throws SQLException {
-        String sku = newItem();
-        sales.sell(sku, () -> {});
-        String token = "SELECT token FROM fencing_guard WHERE resource = 'item:" + sku + "'";
-
-        try (Connection writer = Objects.requireNonNull(other.getDataSource()).getConnection()) {
-            JdbcTemplate earlier = new JdbcTemplate(new SingleConnectionDataSource(writer, true));
-            earlier.execute("BEGIN; " + token + " FOR UPDATE");
-            sales.insert(sku, () -> {
-                earlier.execute("COMMIT");
-                Lease lease = HeldLock.current("item:" + sku).orElseThrow();
-
-                assertThat(new JdbcTemplate(context.getBean(DataSource.class)).queryForObject(token, Long.class))
-                        .isEqualTo(lease.token().value());
-            });
-        }
-    }
-
-    /** Tells whether one transaction has written both the lock and its fence, and no other has locked that fence. */
-    private boolean isAdvancedOnlyByGrant(String lock) {
-        return !other.queryForList(
-                        "SELECT name FROM reactive_lock AS lock, fencing_guard AS fence WHERE name = ? AND resource = ?"
-                                + " AND fence.xmin = lock.xmin AND (fence.xmax = 0 OR fence.xmax = lock.xmin)",
-                        lock,
-                        lock)
-                .isEmpty();
     }
 
     @Test

@@ -108,11 +108,6 @@ final class HikariKind implements PoolKind {
         public Optional<String> url() {
             return delegate.url();
         }
-
-        @Override
-        public Optional<DataSource> poolWithSameTables() {
-            return delegate.poolWithSameTables();
-        }
     }
 
     /**
@@ -158,12 +153,6 @@ final class HikariKind implements PoolKind {
         @Override
         public Optional<String> url() {
             return Optional.ofNullable(pool.getJdbcUrl());
-        }
-
-        /** Returns empty for a subclass, which may direct each borrower to the schema of its tenant. */
-        @Override
-        public Optional<DataSource> poolWithSameTables() {
-            return pool.getClass() == HikariDataSource.class ? Optional.of(pool) : Optional.empty();
         }
 
         /** Returns whether the pool runs statements of its own while auto-commit is off. */

@@ -3,7 +3,6 @@ package io.reactivelock.sql.internal.pools;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.Optional;
-import javax.sql.DataSource;
 
 /**
  * Opens connections outside a pool, with that pool's credentials, catalog, schema and init SQL, so that they see the
@@ -21,7 +20,4 @@ public interface UnpooledSource {
 
     /** Returns the JDBC URL, if it is known without a connection. */
     Optional<String> url();
-
-    /** Returns the pool, unless it may direct different borrowers to different schemas. */
-    Optional<DataSource> poolWithSameTables();
 }
