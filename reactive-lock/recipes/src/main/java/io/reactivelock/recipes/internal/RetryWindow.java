@@ -57,10 +57,10 @@ final class RetryWindow {
 
     private final ScheduledJob job;
     private final Duration length;
-    private final Duration pause;
+    private volatile Duration pause = Duration.ZERO;
 
     /** One pause before the next period, because a scheduler omits a call while the previous one is running. */
-    private final long deadlineMillis;
+    private volatile long deadlineMillis;
 
     // Guarded by this
     private long startedNanos;
@@ -70,12 +70,17 @@ final class RetryWindow {
 
     /** @param period the start of the call's period, in epoch milliseconds */
     RetryWindow(ScheduledJob job, long period) {
-        long end = job.periods.next(period);
         this.job = job;
         this.length = length(job);
-        this.pause = min(job.locks.options().maxBackOff(), Duration.ofMillis(Math.max(1, (end - period) / 10)));
-        this.deadlineMillis = end - pause.toMillis();
         this.startedNanos = nanos();
+        endWith(period);
+    }
+
+    /** Sets the call's period, which changes if its first attempt lasts into a later one. */
+    void endWith(long period) {
+        long end = job.periods.next(period);
+        pause = min(job.locks.options().maxBackOff(), Duration.ofMillis(Math.max(1, (end - period) / 10)));
+        deadlineMillis = end - pause.toMillis();
     }
 
     private static Duration length(ScheduledJob job) {
