@@ -47,10 +47,13 @@ record StoredGrant(String lockName, LockQueue queue, long token, String standInD
 
     private static Mono<StoredGrant> read(Requests requests, String lockName, LockQueue queue) {
         LockNode first = queue.nodes().get(0);
-        return requests.read(first.path(lockName), false)
+        String path = first.path(lockName);
+        return requests.read(path, false)
                 // The holder may have raised its token since the queue was listed. Only the mark then shows that.
                 .flatMap(data -> new LockTokens(requests)
                         .stored(lockName, queue.raised() || data.isMarked())
+                        // Once the holder has left, the raised token may be its successor's. This read then fails.
+                        .delayUntil(raised -> raised.version() < 0 ? Mono.empty() : requests.read(path, false))
                         .map(raised -> new StoredGrant(
                                 lockName,
                                 queue,

@@ -7,6 +7,7 @@ import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.zookeeper.AsyncCallback.DataCallback;
 import org.apache.zookeeper.Watcher;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
@@ -168,6 +170,43 @@ class ZooKeeperDirectoryTest {
 
         assertThat(hold().holder()).isEqualTo(holder);
         assertThat(hold().token()).isGreaterThan(1L << 60);
+    }
+
+    @Test
+    @DisplayName("O1: a holder that leaves during the read is not shown with its successor's raised token")
+    void doesNotPairALeavingHolderWithItsSuccessorsToken() {
+        Holder successor = holder();
+        long first = token(get(client.tryAcquire(command(holder, 1L << 60))));
+        Mono<?> takeOver = client.release(name, holder)
+                .then(client.enqueue(command(successor, 0), LEASE))
+                .cache();
+        ZooKeeperLockBackend operator =
+                open((timeout, watcher) -> new DelayingHandle(timeout, watcher, LockQueue.token(name), takeOver));
+
+        ListedLock shown = get(operator.directory().orElseThrow().inspect(name));
+
+        assertThat(shown.holds())
+                .extracting(ListedHold::holder, ListedHold::token)
+                .containsExactly(tuple(successor, first + 1));
+    }
+
+    /** A handle that reads one node only after a step has completed. */
+    @SuppressWarnings("try") // inherits a close() that can be interrupted
+    private static final class DelayingHandle extends ZooKeeper {
+        private final String delayed;
+        private final Mono<?> step;
+
+        DelayingHandle(int timeout, Watcher watcher, String delayed, Mono<?> step) throws IOException {
+            super(standalone.address(), timeout, watcher);
+            this.delayed = delayed;
+            this.step = step;
+        }
+
+        @Override
+        public void getData(String path, boolean watch, DataCallback reply, Object context) {
+            Mono<?> before = path.equals(delayed) ? step : Mono.just(true);
+            before.subscribe(done -> super.getData(path, watch, reply, context));
+        }
     }
 
     @Test
