@@ -16,6 +16,7 @@ import java.security.cert.CertificateException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
@@ -43,7 +44,7 @@ final class Connections {
     private final Supplier<String> token;
     private final Duration timeout;
     private final Scheduler timer;
-    private volatile @Nullable HttpClient client;
+    private final AtomicReference<@Nullable HttpClient> client = new AtomicReference<>();
 
     /** @param token called for each request, because Kubernetes rotates it; empty for none */
     Connections(String server, @Nullable SSLContext tls, Supplier<String> token, Duration timeout, Scheduler timer) {
@@ -93,12 +94,12 @@ final class Connections {
     }
 
     /** Uses HTTP/1.1, because the JDK fails requests beyond the server's limit of streams on HTTP/2. */
-    private synchronized HttpClient client() {
-        HttpClient current = client;
+    synchronized HttpClient client() {
+        HttpClient current = client.get();
         if (current == null) {
             HttpClient.Builder builder = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
             current = (tls == null ? builder : builder.sslContext(tls)).build();
-            client = current;
+            client.set(current);
         }
         return current;
     }
@@ -114,7 +115,7 @@ final class Connections {
         String reason = threads.isDisposed() ? "the backend is closed" : failure.toString();
         if (failure instanceof TimeoutException) {
             reason = "silent for " + Texts.duration(timeout);
-            client = null; // its other connections are probably silent too
+            shutDownClient(); // its other connections are probably silent too
         }
         boolean unsent = failure instanceof ConnectException || failure instanceof SSLHandshakeException;
         Kind kind = unsent || method.equals("GET") ? Kind.TRANSIENT : Kind.UNKNOWN;
@@ -135,8 +136,9 @@ final class Connections {
         threads.disposeGracefully().doOnSuccess(_ -> shutDownClient()).subscribe();
     }
 
+    /** Closes the idle connections, and each other one after its reply. A later request gets a new client. */
     private void shutDownClient() {
-        HttpClient last = client;
+        HttpClient last = client.getAndSet(null);
         if (last != null) {
             last.shutdown();
         }

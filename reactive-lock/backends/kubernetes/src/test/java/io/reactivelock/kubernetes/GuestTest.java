@@ -24,6 +24,7 @@ import io.reactivelock.spi.RenewalResult;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.http.HttpClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -193,9 +194,11 @@ class GuestTest {
         InetSocketAddress idle = onIdleConnection.getRemoteAddress();
         reply(onIdleConnection, 200, null, "{}");
         get(answered);
+        HttpClient first = connections.client();
 
         time.advanceTimeBy(Duration.ofSeconds(5));
         assertFails(silent, Kind.UNKNOWN, "silent for 5s");
+        assertThat(first.awaitTermination(PATIENCE)).isTrue();
 
         Mono<?> later = started(write);
         HttpExchange request = next("billing");
@@ -203,6 +206,20 @@ class GuestTest {
         reply(request, 200, null, "{}");
         get(later);
         connections.close();
+    }
+
+    @Test
+    void answersARunningRequestAndThenShutsItsClientDown() throws Exception {
+        Connections connections = new Connections(url, null, () -> "", PATIENCE, time);
+        Mono<?> running = started(connections.exchange("billing", "GET", "/namespaces/shop/leases/billing", null));
+        HttpExchange request = next("billing");
+        HttpClient client = connections.client();
+
+        connections.close();
+        reply(request, 200, null, "{}");
+
+        get(running);
+        assertThat(client.awaitTermination(PATIENCE)).isTrue();
     }
 
     @Test
