@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -55,6 +56,22 @@ class LauncherTest {
         OutputStream input = started.process().getOutputStream();
         input.write(text.getBytes(UTF_8));
         input.flush();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"1.8.0_452", "17.0.15", "24"})
+    @DisplayName("names an old Java instead of starting it")
+    void rejectsAnOldJava(String version) throws IOException {
+        Path java = Files.createDirectories(scene.folder.resolve("old/bin")).resolve("java");
+        Files.copy(installation.launcher, java, StandardCopyOption.COPY_ATTRIBUTES); // any executable file
+        Files.writeString(scene.folder.resolve("old/release"), "JAVA_VERSION=\"" + version + "\"\n");
+
+        Started rlock = installation.start(
+                Map.of("JAVA_HOME", scene.folder.resolve("old").toString()),
+                List.of(installation.launcher.toString(), "--help"));
+
+        assertThat(rlock.code()).isEqualTo(70);
+        assertThat(rlock.err()).contains(version, "set RLOCK_JAVA_HOME to Java 25 or newer");
     }
 
     @Test
