@@ -13,6 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.ChangesJvm;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
@@ -27,8 +28,11 @@ import io.reactivelock.testkit.FaultyLockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockFault;
 import io.reactivelock.testkit.LockOperation;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +43,7 @@ import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.AbstractQueuedSynchronizer;
 import java.util.concurrent.locks.LockSupport;
+import net.javacrumbs.shedlock.core.ClockProvider;
 import net.javacrumbs.shedlock.core.DefaultLockingTaskExecutor;
 import net.javacrumbs.shedlock.core.ExtensibleLockProvider;
 import net.javacrumbs.shedlock.core.LockConfiguration;
@@ -47,6 +52,7 @@ import net.javacrumbs.shedlock.core.LockProvider;
 import net.javacrumbs.shedlock.core.SimpleLock;
 import net.javacrumbs.shedlock.support.KeepAliveLockProvider;
 import net.javacrumbs.shedlock.support.LockException;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -55,6 +61,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.test.scheduler.VirtualTimeScheduler;
 
 @DisplayName("The provider for ShedLock, in virtual time")
+@ChangesJvm("ShedLock's clock")
 class ReactiveLockProviderTest {
     @AutoClose("dispose")
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
@@ -64,6 +71,11 @@ class ReactiveLockProviderTest {
     private final LockClient locks = client(network);
     private final ReactiveLockProvider provider = ReactiveLockProvider.create(locks);
     private final ReactiveLockProvider other = ReactiveLockProvider.create(client(store.anotherClient()));
+
+    @AfterEach
+    void restoreClock() {
+        ClockProvider.setClock(Clock.systemUTC());
+    }
 
     private LockClient client(LockBackend backend) {
         return LockClient.create(backend, LockClientOptions.defaults().scheduler(time));
@@ -194,6 +206,8 @@ class ReactiveLockProviderTest {
     @Test
     @DisplayName("works inside KeepAliveLockProvider")
     void worksInsideKeepAliveLockProvider() {
+        InstantSource virtual = () -> Instant.ofEpochMilli(time.now(TimeUnit.MILLISECONDS));
+        ClockProvider.setClock(virtual.withZone(ZoneOffset.UTC));
         List<Runnable> extensions = new ArrayList<>();
         ScheduledThreadPoolExecutor manual = new ScheduledThreadPoolExecutor(0) {
             @Override
@@ -203,7 +217,7 @@ class ReactiveLockProviderTest {
             }
         };
         LockProvider wrapped = new KeepAliveLockProvider(provider.withoutKeepAlive(), manual);
-        run(wrapped, job("report", ofMinutes(10), ZERO), () -> {
+        run(wrapped, job("report", ofMinutes(10), ofMinutes(7)), () -> {
             for (int i = 0; i < 6; i++) {
                 time.advanceTimeBy(ofMinutes(5));
                 extensions.removeFirst().run();
