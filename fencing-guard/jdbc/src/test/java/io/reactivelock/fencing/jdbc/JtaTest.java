@@ -45,6 +45,7 @@ import org.springframework.jdbc.datasource.DriverManagerDataSource;
 
 /** The guard under Narayana and Agroal, wired as Quarkus does for {@code @Transactional}. */
 @Tag("full")
+@Tag("agroal")
 class JtaTest {
     @RegisterExtension
     static final MySqlExtension SERVER = PooledDriver.MYSQL;

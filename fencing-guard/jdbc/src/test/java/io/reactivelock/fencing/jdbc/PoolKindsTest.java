@@ -106,6 +106,7 @@ class PoolKindsTest {
     }
 
     @Nested
+    @Tag("agroal")
     class Agroal extends PoolKindContract {
         @Override
         PoolOfOne open(DriverManagerDataSource connections) throws SQLException {
