@@ -4,7 +4,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -49,6 +48,7 @@ public final class KnownTurns {
     }
 
     /** Returns the innermost turn of each re-entered lock in a Context, even if that turn has ended. */
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read
     public static List<TurnState> in(ContextView context) {
         if (!context.hasKey(TurnState.class)) {
             return List.of();
@@ -60,7 +60,7 @@ public final class KnownTurns {
                 turns.add(turn);
             }
         });
-        return Collections.unmodifiableList(turns);
+        return turns;
     }
 
     /**

@@ -7,7 +7,6 @@ import io.reactivelock.spring.UnfencedWriteException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -139,6 +138,7 @@ record FencedMethod(
      *
      * @throws UnfencedWriteException if a resource has no lease
      */
+    @SuppressWarnings("MixedMutabilityReturnType") // callers only read
     Map<String, FencingToken> tokens(ContextView context, @Nullable Object[] arguments) {
         if (resources.isEmpty()) {
             Lease lease = Lease.current(context).orElseThrow(() -> unfenced("no lease"));
@@ -150,7 +150,7 @@ record FencedMethod(
                     Lease.current(context, resource).orElseThrow(() -> unfenced("no lease for '" + resource + "'"));
             tokens.put(resource, lease.token());
         }
-        return Collections.unmodifiableMap(tokens);
+        return tokens;
     }
 
     private Set<String> names(@Nullable Object[] arguments) {
