@@ -48,7 +48,7 @@ final class ChaosWorkerProcess implements AutoCloseable {
     private static ProcessBuilder command(WorkerSetting setting) {
         Jvm jvm = Jvm.running(ChaosWorker.class)
                 .options(MARK + setting.process(), "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
-                .options("-XX:+ExitOnOutOfMemoryError", "--enable-native-access=ALL-UNNAMED");
+                .options("-XX:+ExitOnOutOfMemoryError");
         return jvm.arguments(setting.text()).command();
     }
 

@@ -67,7 +67,6 @@ final class DemoWorkerProcess implements AutoCloseable {
     private static ProcessBuilder command(int number) {
         return Jvm.running(DemoWorker.class)
                 .options(MARK + number, "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
-                .options("--enable-native-access=ALL-UNNAMED")
                 .command();
     }
 

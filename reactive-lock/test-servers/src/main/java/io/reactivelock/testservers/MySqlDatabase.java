@@ -46,7 +46,7 @@ public record MySqlDatabase(String host, int port, String name, String username,
 
     /** {@return the URL for the driver r2dbc-mariadb} Append further options with {@code &}. */
     public String r2dbcMariadbUrl() {
-        return "r2dbc:mariadb://" + location() + "?allowPublicKeyRetrieval=true&sslMode=DISABLED";
+        return "r2dbc:mariadb://" + location() + "?allowPublicKeyRetrieval=true";
     }
 
     /**

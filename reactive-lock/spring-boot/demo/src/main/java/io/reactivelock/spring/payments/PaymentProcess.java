@@ -41,8 +41,7 @@ final class PaymentProcess implements AutoCloseable {
      */
     static PaymentProcess start(String name, PostgresServer postgres, int databasePort, String... settings) {
         Jvm jvm = Jvm.running(PaymentProcess.class)
-                .options(
-                        "-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "--enable-native-access=ALL-UNNAMED")
+                .options("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1")
                 .arguments(
                         "--server.address=127.0.0.1",
                         "--server.port=0",
