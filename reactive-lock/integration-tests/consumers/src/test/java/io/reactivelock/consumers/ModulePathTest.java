@@ -50,6 +50,8 @@ class ModulePathTest {
             "io\\.netty\\..*(epoll|kqueue|macos|tcnative|quic).*",
             // codecs that no store or guard uses
             "io\\.netty\\.codec\\.(compression|marshalling|protobuf|unused)",
+            // Jackson 3, which Vert.x uses only if Jackson 2 is absent
+            "tools\\.jackson\\.(core|databind)",
             // an application requires these for its own use of Vert.x's JSON, and of Spring
             "com\\.fasterxml\\.jackson\\.core|org\\.apache\\.commons\\.logging"));
 
