@@ -31,25 +31,6 @@ public interface Lease {
      */
     Holder backendHolder();
 
-    /**
-     * Returns whether a fence has this lease's token, because the grant advanced it in the same commit, or a guard has
-     * {@linkplain #noteAdvanced noted} its advance. A guard can then skip its own advance.
-     *
-     * @param fence the key by which the guard identifies its fence
-     * @return true if the fence is known to be advanced; false by default
-     */
-    default boolean hasAdvanced(Object fence) {
-        return false;
-    }
-
-    /**
-     * Records that a guard has advanced its fence to this lease's token. A nested call then skips the advance, which
-     * could wait for the holder's own transaction. The default records nothing.
-     *
-     * @param fence the guard's key for its fence
-     */
-    default void noteAdvanced(Object fence) {}
-
     /** {@return whether this lease {@linkplain LockRequest#reentrant() is nested} in another, whose token it shares} */
     default boolean isReentry() {
         return false;

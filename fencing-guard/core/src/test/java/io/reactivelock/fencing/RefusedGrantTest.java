@@ -8,7 +8,6 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.internal.turns.GrantRetry;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -94,11 +93,8 @@ class RefusedGrantTest {
 
     @Test
     void aRefusedReentryKeepsTheMinimumOfItsOuterLease() { // C10
-        GrantRetry grant = GrantRetry.first(JOB.reentrant(), guard.options());
-        Mono<String> inner = locks.withLock(
-                        grant.request(), lease -> guard.advance().onErrorMap(grant::advanceFailed))
-                .thenReturn("ran")
-                .onErrorReturn(error -> error.getCause() instanceof StaleTokenException, "refused");
+        Mono<String> inner = guard.withLock(locks, JOB.reentrant(), lease -> Mono.just("ran"))
+                .onErrorReturn(StaleTokenException.class, "refused");
 
         assertThat(run(locks.withLock(JOB, lease -> inner))).isCompletedWithValue("refused");
         assertThat(store.heldBy("job")).isPresent();

@@ -12,13 +12,14 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.turns.FailedAdvance;
-import io.reactivelock.fencing.internal.turns.GrantRetry;
+import io.reactivelock.fencing.internal.locking.GrantRetry;
+import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.OwnLockException;
 import io.reactivelock.shared.internal.RefusedGrantException;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
@@ -55,13 +56,13 @@ final class LeaseAcquisition {
         if (guard == null) {
             return attempt.run(this, request);
         }
+        LockFence fence = LockFence.of(guard);
         GrantRetry grant = GrantRetry.first(request, guard.options());
         while (true) {
             Optional<Lease> lease = attempt.run(this, grant.request());
             try {
-                if (lease.isPresent() && !lease.get().hasAdvanced(guard.fence())) {
-                    advance(guard, grant, lease.get());
-                    lease.get().noteAdvanced(guard.fence());
+                if (lease.isPresent() && fence.needsAdvance(lease.get())) {
+                    advance(fence, grant, lease.get());
                 }
                 return lease;
             } catch (RefusedGrantException refused) {
@@ -72,11 +73,11 @@ final class LeaseAcquisition {
         }
     }
 
-    private void advance(FencingGuard fence, GrantRetry grant, Lease lease) throws InterruptedException {
+    private void advance(LockFence fence, GrantRetry grant, Lease lease) throws InterruptedException {
         Duration limit = grant.request().waitTime();
         boolean advanced = false;
         try {
-            wait.await(fence.advance(lease.name(), lease.token())
+            wait.await(fence.advance(List.of(lease))
                     .timeout(limit, locks.options().scheduler().orElseGet(Schedulers::parallel))
                     .retryWhen(Retry.backoff(Long.MAX_VALUE, MIN_BACKOFF)
                             .maxBackoff(MAX_BACKOFF)
@@ -86,7 +87,7 @@ final class LeaseAcquisition {
                                     && !wait.isOver()))
                     .onErrorMap(TimeoutException.class, e -> noReply(lease, limit, e))
                     .onErrorResume(error -> {
-                        Mono<Void> failed = Mono.error(FailedAdvance.handle(grant, lease.token(), lease, error));
+                        Mono<Void> failed = Mono.error(GrantRetry.advanceFailed(lease, error));
                         return error instanceof StaleTokenException
                                 ? lease.release().then(failed)
                                 : failed;
@@ -163,9 +164,6 @@ final class LeaseAcquisition {
     }
 
     private Optional<Lease> receive(Mono<Lease> acquire, @Nullable Duration limit) throws InterruptedException {
-        return BlockingCalls.awaitLease(
-                acquire.contextWrite(context -> guard == null ? context : context.put(guard.fence(), guard)),
-                limit,
-                wait.interruptible());
+        return BlockingCalls.awaitLease(acquire, limit, wait.interruptible());
     }
 }

@@ -13,8 +13,7 @@ import io.reactivelock.command.terminal.TimeText;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.turns.FailedAdvance;
-import io.reactivelock.fencing.internal.turns.GrantRetry;
+import io.reactivelock.fencing.internal.locking.GrantRetry;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
 import io.reactivelock.spi.ListedLock;
@@ -115,7 +114,7 @@ final class Job {
             inbox.await(FirstReplyWait.FOR_GUARD.await(fence.advance(lease.name(), lease.token())));
             return granted;
         } catch (RuntimeException e) {
-            Throwable failure = FailedAdvance.handle(grant, lease.token(), lease, e);
+            Throwable failure = GrantRetry.advanceFailed(lease, e);
             release(lease);
             return grant.failed(failure, next -> acquireFenced(fence, next), last -> {
                 throw e;

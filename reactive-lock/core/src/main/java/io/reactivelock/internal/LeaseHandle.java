@@ -45,16 +45,6 @@ class LeaseHandle implements Lease, RefusableLease, StreamDemand.Source {
     }
 
     @Override
-    public boolean hasAdvanced(Object fence) {
-        return lease.hasAdvanced(fence);
-    }
-
-    @Override
-    public void noteAdvanced(Object fence) {
-        lease.noteAdvanced(fence);
-    }
-
-    @Override
     public Duration remaining() {
         return lease.remaining();
     }

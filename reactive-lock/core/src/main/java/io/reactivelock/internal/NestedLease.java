@@ -33,11 +33,6 @@ final class NestedLease extends LeaseHandle {
     }
 
     @Override
-    public boolean hasAdvanced(Object fence) {
-        return super.hasAdvanced(fence) && !turn.writes.awaitsAdvance();
-    }
-
-    @Override
     public boolean isReentry() {
         return true;
     }

@@ -174,14 +174,11 @@ class ReentryTest {
     }
 
     @Test
-    void aReentryKnowsTheAdvancesAndChangesTheTermsOfItsGrant() {
+    void aReentryChangesTheTermsOfItsGrant() {
         Lease outer = outer();
-        outer.noteAdvanced("first");
-        Lease inner = now(enter(outer));
-        inner.noteAdvanced("second");
 
-        assertThat(Stream.of("first", "second", "third").map(outer::hasAdvanced))
-                .containsExactly(true, true, false);
+        Lease inner = now(enter(outer));
+
         assertThat(now(start(inner.renewFor(ofSeconds(90))))).isTrue();
         assertThat(outer.remaining()).isGreaterThan(ofSeconds(30));
     }

@@ -7,6 +7,7 @@ import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLoss.Reason;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockRequest;
+import io.reactivelock.vertx.internal.EngineLeases;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
 import io.vertx.core.internal.ContextInternal;
@@ -20,6 +21,10 @@ import org.jspecify.annotations.Nullable;
  * that acquired it is undeployed, and its renewal stops once it is unreachable. Thread-safe.
  */
 public final class VertxLease {
+    static {
+        EngineLeases.provide(VertxLease::ofEngine);
+    }
+
     private final ContextInternal context;
     private final Lease lease;
     private final Promise<@Nullable LeaseLoss> lost;

@@ -16,6 +16,7 @@ import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
 import io.vertx.core.VertxOptions;
+import io.vertx.core.internal.ContextInternal;
 import io.vertx.mysqlclient.MySQLConnectOptions;
 import io.vertx.mysqlclient.SslMode;
 import io.vertx.pgclient.PgConnectOptions;
@@ -155,7 +156,7 @@ final class VertxSubject implements Subject {
 
         @Override
         public boolean isInCallersContext() {
-            return caller.equals(Vertx.currentContext());
+            return caller.equals(ContextInternal.current().unwrap());
         }
     }
 }

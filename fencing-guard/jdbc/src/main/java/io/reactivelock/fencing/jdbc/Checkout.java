@@ -87,6 +87,6 @@ record Checkout(
 
     /** Returns the tokens, by lock name, whose fences are not known to have advanced in this connection's database. */
     SortedMap<String, FencingToken> tokensToAdvance(List<BoundLease> held) throws SQLException {
-        return database().tokensToAdvance(database().pool().address(delegate), held);
+        return database().tokensToAdvance(this, held);
     }
 }

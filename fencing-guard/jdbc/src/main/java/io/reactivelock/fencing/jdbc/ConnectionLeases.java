@@ -3,6 +3,7 @@ package io.reactivelock.fencing.jdbc;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Finds the leases that apply to a call on one {@link FencedConnection}. Normally these are the calling thread's. If a
@@ -34,6 +35,19 @@ final class ConnectionLeases {
     /** Returns the current thread's own leases that are fenced in this pool, or none after {@link #disable}. */
     List<BoundLease> ofThread() {
         return isSuspended ? List.of() : own();
+    }
+
+    /** Returns the current thread's permits and read locks, under which only a write begins a fenced transaction. */
+    List<BoundLease> shared() {
+        return isSuspended || isDisabled ? List.of() : ThreadLeases.sharedIn(fence);
+    }
+
+    /** Returns all leases that a new fenced transaction checks, given the exclusive ones. */
+    List<BoundLease> withShared(List<BoundLease> exclusive) {
+        List<BoundLease> shared = shared();
+        return shared.isEmpty()
+                ? exclusive
+                : Stream.concat(shared.stream(), exclusive.stream()).toList();
     }
 
     private List<BoundLease> own() {
@@ -81,7 +95,7 @@ final class ConnectionLeases {
      * safe without the lock.
      */
     boolean hasNeverHadLease() {
-        return lastLeases.isEmpty() && ofThread().isEmpty();
+        return lastLeases.isEmpty() && ofThread().isEmpty() && shared().isEmpty();
     }
 
     /**
@@ -96,7 +110,7 @@ final class ConnectionLeases {
         return isActive(current());
     }
 
-    /** Returns whether a call must not move to a replica. That also applies to a shared lease, which is not fenced. */
+    /** Returns whether a call must not move to a replica. That also applies to a shared lease. */
     boolean needsPrimary() {
         return isActive() || (!isSuspended && !isDisabled && ThreadLeases.needsPrimary(fence));
     }

@@ -100,17 +100,18 @@ final class TransactionController {
      * @throws FencingException if a lease has ended, if the open transaction began before the lock or before a due
      *     advance and cannot be joined, if the statement cannot be fenced, or if the advance or entry check fails
      */
-    FencedTransaction begin(List<BoundLease> leases, UserStatement statement, boolean isAutoCommit)
+    FencedTransaction begin(List<BoundLease> exclusive, UserStatement statement, boolean isAutoCommit)
             throws SQLException {
+        List<BoundLease> leases = checkout.leases().withShared(exclusive);
         ConnectionLeases.requireHeld(leases);
         boolean isOpenOnServer = checkout.isInPostgresTransaction();
         boolean isUnfenced = hasUnfencedTransaction();
         // A fenced nested call may join the transaction of an unfenced outer call, which already held the lock.
-        // The first write on a connection for reads joins the transaction of those reads.
+        // The first write on a connection for reads, or under only shared leases, joins the transaction of those reads.
         boolean joins = isUnfenced
                 && !isAutoCommit
                 && (checkout.leases().wasSuspended()
-                        || leases.stream().allMatch(bound -> bound.lease().isReentry()));
+                        || exclusive.stream().allMatch(bound -> bound.lease().isReentry()));
         if (!joins
                 && (isUnfenced
                         || (isOpenOnServer && !checkout.tokensToAdvance(leases).isEmpty()))) {

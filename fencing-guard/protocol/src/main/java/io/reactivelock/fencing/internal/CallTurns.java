@@ -2,13 +2,13 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.turns.TurnWork;
+import io.reactivelock.shared.internal.KnownTokens;
 import io.reactivelock.shared.internal.KnownTurns;
 import io.reactivelock.shared.internal.TurnState;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.ContextView;
@@ -35,18 +35,15 @@ record CallTurns(List<TurnState> turns, @Nullable String operation) {
     }
 
     /**
-     * Returns the marked turns and those of the leases that each commit checks, or null if there are none.
-     *
-     * @param isChecked tests the token of a lease in the Context
-     */
-    static @Nullable CallTurns in(ContextView context, Predicate<FencingToken> isChecked) {
+     * Returns the marked turns and those of the fenced leases, or null if there are none. */
+    static @Nullable CallTurns in(ContextView context) {
         CallTurns marked = context.getOrDefault(CallTurns.class, null);
         List<TurnState> around = ConnectionTemplate.isExempt(context) ? List.of() : KnownTurns.in(context);
         if (around.isEmpty()) {
             return marked;
         }
         List<TurnState> all = new ArrayList<>(marked == null ? List.of() : marked.turns);
-        around.stream().filter(turn -> isChecked.test(turn.token())).forEach(all::add);
+        around.stream().filter(turn -> KnownTokens.isFenced(turn.token())).forEach(all::add);
         return all.isEmpty() ? null : new CallTurns(all, marked == null ? null : marked.operation);
     }
 

@@ -9,13 +9,12 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import io.reactivelock.fencing.postgresql.internal.OperatorCalls;
+import io.reactivelock.shared.internal.KnownTokens;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -49,6 +48,9 @@ public record FenceReader(Function<List<String>, Mono<Reply>> highestTokens) {
         }
 
         void requireOwn() {
+            if (KnownTokens.isShared(own) && isBelow()) {
+                return;
+            }
             // A fence only rises, so a lower one has lost a committed advance, as after a restore. No successor exists.
             if (isBelow()) {
                 String message = "resource '" + excerpt(resource) + "' has lost its advance to token " + own.value();
@@ -63,7 +65,7 @@ public record FenceReader(Function<List<String>, Mono<Reply>> highestTokens) {
 
     /**
      * Fails unless the fence of each resource has the value and the holder of the given token. A missing or lower fence
-     * is a permanent error, and any other difference is a stale token.
+     * is a permanent error, except for a shared lease, and any other difference is a stale token.
      */
     public Mono<Void> requireCurrent(SortedMap<String, FencingToken> tokens) {
         return read(tokens).doOnNext(Fence::requireOwn).then();
@@ -74,11 +76,6 @@ public record FenceReader(Function<List<String>, Mono<Reply>> highestTokens) {
         return read(tokens)
                 .filter(fence -> !fence.isOwn())
                 .collect(TreeMap::new, (missing, fence) -> missing.put(fence.resource(), fence.own()));
-    }
-
-    /** Emits the resources whose fence is missing or lower than their token. */
-    Mono<Set<String>> below(SortedMap<String, FencingToken> tokens) {
-        return read(tokens).filter(Fence::isBelow).map(Fence::resource).collect(Collectors.toSet());
     }
 
     private Flux<Fence> read(SortedMap<String, FencingToken> tokens) {

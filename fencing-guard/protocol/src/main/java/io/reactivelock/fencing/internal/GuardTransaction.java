@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.internal;
 
-import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import io.reactivelock.fencing.internal.session.Reply;
@@ -32,11 +31,11 @@ public final class GuardTransaction<C> {
     private final Plan plan;
     private final MonitoredSession<C> monitored;
     private final Dialect dialect;
-    private final FencedLeases<C> fenced;
+
     private final Context context;
     private final StatementCanceller canceller;
     private Supplier<Disposable> keepAlive = Disposables::disposed;
-    private @Nullable FencingToken checked;
+
     private volatile @Nullable RequestBarrier barrier;
     private boolean rejectsTransactionControl;
     private boolean hasLockTimeout;
@@ -57,11 +56,11 @@ public final class GuardTransaction<C> {
             Function<GuardTransaction<?>, Mono<Boolean>> open,
             Function<GuardTransaction<?>, Mono<?>> commit) {
 
-        /** Adds a step between the begin and the work. The step also runs if the work is skipped. */
-        public Plan afterOpen(Function<GuardTransaction<?>, Mono<Void>> step) {
+        /** Adds a step before the begin. */
+        public Plan beforeOpen(Function<GuardTransaction<?>, Mono<Void>> step) {
             return new Plan(
                     description,
-                    transaction -> open.apply(transaction).delayUntil(shouldRun -> step.apply(transaction)),
+                    transaction -> OptionalSteps.then(step.apply(transaction), () -> open.apply(transaction)),
                     commit);
         }
 
@@ -78,7 +77,7 @@ public final class GuardTransaction<C> {
         this.plan = plan;
         this.monitored = monitored;
         this.dialect = runner.dialect();
-        this.fenced = runner.fenced;
+
         this.context = context;
         this.canceller = new StatementCanceller(monitored);
     }
@@ -112,11 +111,6 @@ public final class GuardTransaction<C> {
     /** Sets how to start the keep-alive statements, which run for the duration of the work. */
     public void keepAliveDuringWork(Supplier<Disposable> value) {
         keepAlive = value;
-    }
-
-    /** Records the token whose fence this transaction has locked. That fence cannot change, so the commit skips it. */
-    void markChecked(FencingToken token) {
-        checked = token;
     }
 
     /**
@@ -249,7 +243,7 @@ public final class GuardTransaction<C> {
     }
 
     /**
-     * Checks the enclosing leases and commits, unless the call was cancelled or the connection is closed. Cancel
+     * Commits, unless the call was cancelled or the connection is closed. Cancel
      * requests end first, because a late one could hit the COMMIT. A connection that is found closed now is a transient
      * error, whereas a COMMIT without a reply has an unknown outcome. (E9)
      */
@@ -265,15 +259,7 @@ public final class GuardTransaction<C> {
                 monitored.markUnusable();
                 return Mono.error(FenceErrors.closedBeforeCommit(plan.description()));
             }
-            String resource = checked == null ? null : checked.lock();
-            Mono<?> commit = plan.commit().apply(this).doFirst(monitored::committing);
-            FencedLeases.Chain<C> others = hasStartedWork() ? fenced.in(context, resource) : null;
-            return others != null
-                    ? others.on(monitored.session().connection(), new SessionState())
-                            .check()
-                            .onErrorMap(e -> dialect.translateGuardError(plan.description(), Stage.OPEN, e))
-                            .then(unlessCancelled(same -> commit))
-                    : commit;
+            return plan.commit().apply(this).doFirst(monitored::committing);
         });
     }
 
@@ -281,7 +267,7 @@ public final class GuardTransaction<C> {
      * Commits unless the call was cancelled during the last step. The caller may already know that its lease is lost.
      * (B7)
      */
-    private Mono<?> unlessCancelled(Function<GuardTransaction<?>, Mono<?>> commit) {
+    public Mono<?> unlessCancelled(Function<GuardTransaction<?>, Mono<?>> commit) {
         return Mono.defer(() -> monitored.isCancelled() ? monitored.unlessCancelled(Mono.never()) : commit.apply(this));
     }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
@@ -8,8 +9,10 @@ import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import io.reactivelock.fencing.postgresql.internal.HolderSilence;
 import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,16 +48,29 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
      * Returns the keep-alive for the lease that expires first among those of the tokens. If none of their leases is
      * known, the result sends nothing and keeps the configured idle timeout.
      */
-    public static KeepAlive of(
-            LeaseLookup leases, ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
+    public static KeepAlive of(ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
         Supplier<Duration> first = null;
         for (FencingToken token : tokens) {
-            Supplier<Duration> lease = leases.remaining(context, token);
+            Supplier<Duration> lease =
+                    leaseOf(context, token).map(KeepAlive::remainingOf).orElse(null);
             if (lease != null && (first == null || lease.get().compareTo(first.get()) < 0)) {
                 first = lease;
             }
         }
         return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
+    }
+
+    /** Finds the lease of a token in a Context. A token for any resource can only belong to the innermost one. */
+    public static Optional<Lease> leaseOf(ContextView context, FencingToken token) {
+        String lock = token.lock();
+        return (lock == null ? Lease.current(context) : Lease.current(context, lock))
+                .filter(lease -> lease.token().holder().equals(token.holder()));
+    }
+
+    /** References the lease weakly, so that an abandoned one is collected and stops renewing. (C9) */
+    private static Supplier<Duration> remainingOf(Lease lease) {
+        WeakReference<Lease> reference = new WeakReference<>(lease);
+        return () -> reference.get() instanceof Lease held ? held.remaining() : Duration.ZERO;
     }
 
     /** Returns a check with the idle timeout that the lease allows. */

@@ -27,6 +27,12 @@ import reactor.util.context.Context;
  * @param <C> the driver's type of a connection
  */
 public final class MonitoredSession<C> extends Borrowed {
+    /**
+     * The idle time after which a commit first validates its session. A driver may notice a terminated session only
+     * when it sends a request, and if that request were the COMMIT, its outcome would be unknown. (W4)
+     */
+    static final long MAX_IDLE_MILLIS = 500;
+
     private final SqlSession<C> session;
     private final Dialect dialect;
     private final ReplyTimeouts timeouts;
@@ -107,6 +113,17 @@ public final class MonitoredSession<C> extends Borrowed {
      */
     void qualifyWith(@Nullable String value) {
         schema = value;
+    }
+
+    /** Returns the schema of the guard's tables and routines, or null if the session's own settings decide. */
+    @Nullable
+    String schema() {
+        return schema;
+    }
+
+    /** Returns whether a request has ended so recently that a commit need not validate the session first. */
+    boolean isRecentlyUsed() {
+        return pendingCalls.hasCallEndedWithin(MAX_IDLE_MILLIS);
     }
 
     /** Returns whether a statement with unqualified names has failed to find one of the guard's tables or routines. */

@@ -19,7 +19,7 @@ import reactor.util.Loggers;
  * <p>The schema is recorded for each physical connection, because a routing pool can lead to several guards. If two
  * sessions report different schemas, the pool is ambiguous, and each checkout needs its own query.
  */
-final class SchemaLocator {
+public final class SchemaLocator {
     private static final Logger LOG = Loggers.getLogger(SchemaLocator.class);
 
     /** The sessions that use the pool's schema. The set is weak, because a pool closes connections without notice. */
@@ -34,7 +34,7 @@ final class SchemaLocator {
         return schema;
     }
 
-    boolean isAmbiguous() {
+    public boolean isAmbiguous() {
         return isAmbiguous;
     }
 

@@ -98,8 +98,7 @@ public final class SessionState {
     }
 
     /** Returns the quoted schema of the guard, or null if it has not been found during this checkout. */
-    @Nullable
-    String schema() {
+    public @Nullable String schema() {
         return schema;
     }
 

@@ -27,6 +27,7 @@ public final class SqlOnce<C> {
     private static final String WITHOUT_ID = "work without an operation id";
 
     private final CallRunner<C> runner;
+    private final FencedLeases<C> leases;
     private final Operations operations;
     private final String consumer;
     private final boolean translatesConnectionLoss;
@@ -41,6 +42,7 @@ public final class SqlOnce<C> {
      */
     public SqlOnce(CallRunner<C> runner, String consumer, boolean translatesConnectionLoss) {
         this.runner = runner;
+        this.leases = FencedLeases.of(runner);
         this.operations = runner.dialect().operations(runner);
         this.consumer = consumer;
         this.translatesConnectionLoss = translatesConnectionLoss;
@@ -51,6 +53,7 @@ public final class SqlOnce<C> {
 
     private SqlOnce(SqlOnce<C> other, Function<String, Operations.Operation> ids, int maxResult) {
         this.runner = other.runner;
+        this.leases = other.leases;
         this.operations = other.operations;
         this.consumer = other.consumer;
         this.translatesConnectionLoss = other.translatesConnectionLoss;
@@ -117,7 +120,7 @@ public final class SqlOnce<C> {
 
     /** Runs the work in the same kind of transaction, without an id. */
     public <T> Mono<T> runWithoutId(Function<? super C, ? extends Publisher<? extends T>> work) {
-        return runner.run(
+        return leases.run(
                 runner.dialect().unfenced(WITHOUT_ID, Isolation.READ_COMMITTED),
                 transaction -> runWork(transaction, work));
     }
@@ -144,7 +147,7 @@ public final class SqlOnce<C> {
 
     /** Runs a handler in the same kind of transaction as {@link #serve}, without an id. */
     public <T> Mono<T> serveWithoutId(Function<? super C, ? extends Publisher<? extends T>> handler) {
-        return runner.run(runner.dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
+        return leases.run(runner.dialect().unfenced(WITHOUT_ID, Isolation.SESSION), transaction -> {
             transaction.rejectTransactionControl();
             return runWork(transaction, handler);
         });
@@ -202,7 +205,7 @@ public final class SqlOnce<C> {
                     transaction ->
                             id.open(transaction, level).doOnNext(start::set).thenReturn(true),
                     runner.dialect().unfenced(id.description(), level).commit());
-            return runner.run(plan, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
+            return leases.run(plan, transaction -> work.apply(transaction, Objects.requireNonNull(start.get())))
                     .onErrorResume(
                             e -> start.get() == null && retries > 0 && operations.isOvertaken(e),
                             e -> inNewTransaction(id, level, retries - 1, work));

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal;
 
 import java.util.List;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -16,14 +17,24 @@ import reactor.core.publisher.Mono;
  * @param parameters the number of the user's parameters, or {@link #UNCOUNTED}
  * @param isNumbered whether the parameters have the names $1, $2 and so on
  * @param run emits the number of rows written
+ * @param inTransaction does the same in a guarded transaction, which has checked the token unless it has a row fence
  */
-public record Update(String description, int parameters, boolean isNumbered, Function<Values, Mono<Long>> run) {
+public record Update(
+        String description,
+        int parameters,
+        boolean isNumbered,
+        Function<Values, Mono<Long>> run,
+        BiFunction<MonitoredSession<?>, Values, Mono<Long>> inTransaction) {
     /** The parameter count of a statement that runs unchanged. The driver and the server check its parameters. */
     public static final int UNCOUNTED = -1;
 
     /** Returns a copy that applies an operator to each execution. */
     Update then(UnaryOperator<Mono<Long>> step) {
-        return new Update(description, parameters, isNumbered, run.andThen(step));
+        return withRun(run.andThen(step));
+    }
+
+    Update withRun(Function<Values, Mono<Long>> other) {
+        return new Update(description, parameters, isNumbered, other, inTransaction);
     }
 
     /**

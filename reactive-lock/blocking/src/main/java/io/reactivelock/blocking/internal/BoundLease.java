@@ -90,7 +90,7 @@ public final class BoundLease {
         return lease;
     }
 
-    /** A permit or a read lock is never fenced, because its holders would make each other stale. */
+    /** A permit or a read lock never advances a fence, because its holders would make each other stale. */
     boolean isFencedBy(Object fence) {
         return !isShared && isGuardedBy(fence);
     }

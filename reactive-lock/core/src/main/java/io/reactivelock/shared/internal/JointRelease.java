@@ -2,9 +2,7 @@ package io.reactivelock.shared.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -44,22 +42,6 @@ public final class JointRelease {
     /** Starts the release of a lease whose {@code withLock} will get the same result, and log a failure. */
     public static void startRelease(Mono<Boolean> release) {
         release.onErrorComplete().subscribe();
-    }
-
-    /** Adds the innermost lease of the Context, and starts the releases when the work under it ends. */
-    public <T> Mono<T> around(Function<JointRelease, Mono<T>> work) {
-        return Mono.deferContextual(context -> {
-            JointRelease all = Lease.current(context).map(this::with).orElse(this);
-            return Mono.defer(() -> work.apply(all)).doOnTerminate(all::start);
-        });
-    }
-
-    /** Like {@link #around}, for a stream. */
-    public <T> Flux<T> aroundMany(Function<JointRelease, Flux<T>> work) {
-        return Flux.deferContextual(context -> {
-            JointRelease all = Lease.current(context).map(this::with).orElse(this);
-            return Flux.defer(() -> work.apply(all)).doOnTerminate(all::start);
-        });
     }
 
     /** Starts the releases that have not started yet, from the inside. Call it when the work under this lock has ended. */

@@ -142,7 +142,7 @@ public final class KnownTokens {
         }
     }
 
-    /** Starts to note the tokens of new leases. A process without a fenced pool does not pay for them. */
+    /** Starts to note the tokens of new leases. A process without an SQL guard does not pay for them. */
     public static void noteGrants() {
         notesGrants = true;
     }
@@ -161,7 +161,7 @@ public final class KnownTokens {
 
     /**
      * Lets the state of a token last as long as a lease's token object. {@link #noteGrant} sees neither the leases of a
-     * user's own client, nor those that are older than the first fenced pool.
+     * user's own client, nor those that are older than the first SQL guard.
      */
     public static void keepWith(FencingToken ofLease) {
         Entry entry = entryOf(ofLease);
@@ -174,6 +174,17 @@ public final class KnownTokens {
     public static @Nullable TokenState find(FencingToken token) {
         Entry entry = lookUp(token);
         return entry == null ? null : entry.state;
+    }
+
+    /** Returns the state of a token that is presented for a resource, which only counts if it is the token's lock. */
+    public static @Nullable TokenState find(String resource, FencingToken token) {
+        return find(token.lock() == null ? new FencingToken(token.value(), token.holder(), resource) : token);
+    }
+
+    /** Returns whether a guard checks the writes under a token's lease. */
+    public static boolean isFenced(FencingToken token) {
+        TokenState state = find(token);
+        return state != null && !state.advances().isEmpty();
     }
 
     /** Returns the state of a token, and creates it if there is none. */

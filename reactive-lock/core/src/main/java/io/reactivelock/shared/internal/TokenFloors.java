@@ -135,10 +135,10 @@ public final class TokenFloors {
         }
     }
 
-    /** Returns a request for a token above the floors of its lock. Permits have no fence. */
+    /** Returns a request for a token above the floors of its lock.  */
     public LockRequest lift(LockRequest request) {
         long floor = Math.max(above(ofAll), above(ofLocks.get(request.name())));
-        return floor > request.tokenAbove() && request.permits().isEmpty() ? request.tokenAbove(floor) : request;
+        return floor > request.tokenAbove() ? request.tokenAbove(floor) : request;
     }
 
     private static long above(@Nullable Floor floor) {

@@ -22,8 +22,6 @@ import java.util.Set;
  * in this order and under this title.
  */
 public enum Difference {
-    UNCOMMITTED_ADVANCE("Uncommitted advance", Guarantee.OUTER_LOCK, REACTOR, VERTX),
-    EXPLICIT_TOKENS("Explicit tokens", Set.of(Guarantee.OUTER_LOCK, Guarantee.LOSS), VERTX, VERTX_WITH_LOCK),
     NO_LEASE("No lease", Guarantee.REENTRANCY, VERTX),
     NO_CANCELLATION("No cancellation", Guarantee.ROLLBACK, VERTX, VERTX_WITH_LOCK),
     KEEPS_RESULT(
@@ -36,9 +34,9 @@ public enum Difference {
             MUTINY_WITH_LOCK,
             JDBC,
             JDBC_WITH_GUARD),
-    RECOVERS_LATER("Next call", Guarantee.HIGHER_FENCE, JDBC, SPRING_BLOCKING, SPRING_JPA),
-    RETRIES_ADVANCE("Retry", Guarantee.FAILED_ADVANCE, JDBC_WITH_GUARD, QUARKUS_ORM),
-    ADVANCES_IN_WORK("Minimum hold", Guarantee.FAILED_ADVANCE, JDBC, SPRING_BLOCKING, SPRING_JPA),
+    RECOVERS_LATER("Next call", Guarantee.HIGHER_FENCE, JDBC, SPRING_BLOCKING, SPRING_JPA, QUARKUS_ORM),
+    RETRIES_ADVANCE("Retry", Guarantee.FAILED_ADVANCE, JDBC_WITH_GUARD),
+    ADVANCES_IN_WORK("Minimum hold", Guarantee.FAILED_ADVANCE, JDBC, SPRING_BLOCKING, SPRING_JPA, QUARKUS_ORM),
     NO_MINIMUM_HOLD("No minimum hold", Guarantee.FAILED_ADVANCE, QUARKUS_REACTIVE, QUARKUS_ORM),
     MISSING_ROW("Missing row", Guarantee.FAILED_ADVANCE, SPRING_JPA),
     OWN_TRANSACTION(

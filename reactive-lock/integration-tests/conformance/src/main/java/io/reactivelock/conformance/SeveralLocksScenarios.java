@@ -24,11 +24,7 @@ public interface SeveralLocksScenarios {
             List<Account> accounts = scene().twoAccounts();
             Takeover takeover = new Takeover(scene(), accounts.get(takenOver));
 
-            if (takenOver == 0 && ignoresTheFirstLock()) {
-                takeover.assertLoss(work -> Write.of(Mode.FENCED, accounts, work));
-            } else {
-                takeover.assertNoLoss(work -> Write.of(Mode.FENCED, accounts, work));
-            }
+            takeover.assertNoLoss(work -> Write.of(Mode.FENCED, accounts, work));
 
             accounts.forEach(Account::awaitRelease);
         }
@@ -45,12 +41,8 @@ public interface SeveralLocksScenarios {
         outer.takeOver();
         pause.resume();
 
-        if (scene().has(Difference.EXPLICIT_TOKENS)) {
-            holder.succeeds();
-        } else {
-            holder.failure().isInstanceOf(StaleTokenException.class);
-        }
-        assertThat(inner.balance()).isEqualTo(holder.hasSucceeded() ? 1 : 0);
+        holder.failure().isInstanceOf(StaleTokenException.class);
+        assertThat(inner.balance()).isZero();
     }
 
     /** The server terminates the outer transaction, as it does for a paused holder. The client has not noticed yet. */
@@ -69,8 +61,7 @@ public interface SeveralLocksScenarios {
         pause.resume();
 
         holder.failure();
-        boolean isUnchecked = scene().has(Difference.UNCOMMITTED_ADVANCE) || scene().has(Difference.EXPLICIT_TOKENS);
-        assertThat(inner.balance()).isEqualTo(isUnchecked ? 1 : 0);
+        assertThat(inner.balance()).isZero();
     }
 
     @Scenario(Guarantee.LOSS)
@@ -87,9 +78,7 @@ public interface SeveralLocksScenarios {
             accounts.forEach(Account::awaitRelease);
 
             scene().deposit(account);
-            assertThat(account.balance())
-                    .as("lost lock %d", lost)
-                    .isEqualTo(lost == 0 && ignoresTheFirstLock() ? 2 : 1);
+            assertThat(account.balance()).as("lost lock %d", lost).isOne();
         }
     }
 
@@ -156,9 +145,5 @@ public interface SeveralLocksScenarios {
 
         holder.succeeds();
         assertThat(first.balance()).isOne();
-    }
-
-    private boolean ignoresTheFirstLock() {
-        return scene().has(Difference.EXPLICIT_TOKENS) && !scene().locksAllAtOnce();
     }
 }

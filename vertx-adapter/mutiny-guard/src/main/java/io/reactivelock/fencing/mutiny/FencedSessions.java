@@ -11,6 +11,8 @@ import io.reactivelock.mutiny.internal.Caller;
 import io.reactivelock.mutiny.internal.ExclusiveTransaction;
 import io.smallrye.mutiny.Uni;
 import io.vertx.sqlclient.SqlConnection;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
@@ -127,8 +129,7 @@ public final class FencedSessions {
 
     /**
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. This call has the effect
-     * and the errors of {@code write} inside {@link MutinyFencingGuard#withLock}, but on PostgreSQL it saves a round
-     * trip and a wait for the disk.
+     * and the errors of {@code write} inside {@link MutinyFencingGuard#withLock}, but it saves a round trip, and on PostgreSQL a wait for the disk.
      *
      * @param locks the client that acquires the lock
      * @param request the lock request
@@ -138,12 +139,30 @@ public final class FencedSessions {
      */
     public <T> Uni<T> lockAndWrite(
             MutinyLockClient locks, LockRequest request, Function<? super Mutiny.Session, Uni<? extends T>> work) {
+        return lockAllAndWrite(locks, List.of(Objects.requireNonNull(request, "request")), work);
+    }
+
+    /**
+     * Like {@link #lockAndWrite}, under several locks. {@link MutinyFencingGuard#lockAllAndWrite} describes how they are
+     * acquired.
+     *
+     * @param locks the client that acquires the locks
+     * @param requests 1 to 100 requests with distinct names, in any order
+     * @param work the reads and changes of the transaction
+     * @param <T> type of the item
+     * @return the work's item, which may be null, after the commit
+     */
+    public <T> Uni<T> lockAllAndWrite(
+            MutinyLockClient locks,
+            Collection<LockRequest> requests,
+            Function<? super Mutiny.Session, Uni<? extends T>> work) {
         Function<Mutiny.Session, Uni<? extends T>> body = MutinyFencingGuard.decorated(work);
         return guard.<T>lockAndWriteOnHandle(
                 locks,
-                request,
+                requests,
                 inSession(body),
-                (lease, write) -> joinOrRun(lease.name(), lease.token(), null, body, write));
+                (lease, write) -> Caller.<T>ofCall(
+                        () -> joinOrRun(lease.name(), lease.token(), null, body, guard.onCallerUnderLock(write))));
     }
 
     private <T> Uni<T> run(

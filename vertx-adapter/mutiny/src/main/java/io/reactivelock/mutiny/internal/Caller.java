@@ -120,6 +120,11 @@ public final class Caller {
         return Mono.deferContextual(context -> context.get(Caller.class).<T>work(work));
     }
 
+    /** Like {@link #ofCall}, for a stream. */
+    public static <T> Flux<T> ofCallMany(Supplier<Multi<? extends T>> work) {
+        return Flux.deferContextual(context -> context.get(Caller.class).<T>workMany(work));
+    }
+
     /**
      * Emits the state of the Hibernate Reactive sessions on the current Vert.x context, also on a worker thread or
      * under {@code await()}.

@@ -13,7 +13,12 @@ record CallLocks(List<LockRequest> requests, long startNanos) {
     }
 
     LockRequest request(int index) {
-        return index == 0 ? requests.get(0) : AnnotatedLocks.afterWaiting(requests.get(index), now() - startNanos);
+        return index == 0 ? requests.get(0) : afterWaiting(requests.get(index));
+    }
+
+    /** Reduces a wait time by the time that the call has already waited. */
+    LockRequest afterWaiting(LockRequest request) {
+        return AnnotatedLocks.afterWaiting(request, now() - startNanos);
     }
 
     boolean isLast(int index) {

@@ -91,7 +91,7 @@ public final class GuardObservation {
         }
     }
 
-    void retried(StaleTokenException refusal) {
+    public void retried(StaleTokenException refusal) {
         if (observer != null) {
             tell(() -> observer.retried(refusal));
         }

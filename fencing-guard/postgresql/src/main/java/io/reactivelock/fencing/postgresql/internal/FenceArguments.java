@@ -17,13 +17,13 @@ public final class FenceArguments {
     private FenceArguments() {}
 
     /** Returns the holder to send. A token from another source can have the holder of a fenced-off row. (O4) */
-    static String holder(FencingToken token) {
+    public static String holder(FencingToken token) {
         return token.holder().equals(FencingGuard.NOBODY)
                 ? PRESENTED_NOBODY
                 : token.holder().toString();
     }
 
-    static void require(String resource, FencingToken token) {
+    public static void require(String resource, FencingToken token) {
         Objects.requireNonNull(token, "token");
         requireName("resource", resource);
         token.requireFor(resource);

@@ -7,9 +7,10 @@ import java.util.stream.IntStream;
 
 /** The SQL functions and procedures that the guard calls, with their parameter types. */
 enum FenceFunction {
-    ADVANCE("text", "int8", "text", "int4"),
+    ADVANCE(Routine.PROCEDURE, "text", "int8", "text", "int4", "bool"),
+    ADVANCE_PREPARED("text", "int8", "text", "int4", "bool"),
     ADVANCE_ROWS("regclass", "text", "text", "text", "int8", "text", "int4"),
-    AWAIT_FIRST_USE("text", "int8", "int4"),
+
     CHECK("text", "int8", "text", "int4", "int4"),
     CHECK_ALL("text[]", "int8[]", "text[]", "int4", "int4"),
     CHECK_ONCE("text", "int8", "text", "text", "int4", "int4"),
@@ -22,18 +23,20 @@ enum FenceFunction {
     ENTER_SESSION("text", "int8", "text", "int4"),
     EXPLAIN_REFUSAL("text", "int8", "text"),
     FENCE_ROWS("regclass", "int4"),
-    FIRST_USER("text"),
+
     FORGET(Routine.SHARED, "interval", "int4"),
     LEAVE_SESSION("text"),
     LIFT_2(Routine.SHARED, "regclass", "int4"),
+    LOCK(Routine.PROCEDURE, "text", "int8", "text", "int4", "int4"),
+    LOCK_PREPARED("text", "int8", "text", "int4", "int4"),
     ONCE("text", "text", "int8", "int4"),
+    OPEN("int4", "int4"),
     OPERATION_NAME(Routine.SHARED, "text"),
     REFUSED("text", "int8", "text"),
     REMEMBER("text", "text", "text"),
+    SHARE("text", "int8", "bool"),
     STILL_PASSED(Routine.PROCEDURE),
-    TRY_ADVANCE_2(Routine.SHARED, "text", "int8", "text"),
-    TRY_ENTER("text", "int8", "text", "int4", "int4"),
-    TRY_LOCK("text", "int8", "text", "int4", "int4");
+    TRY_ADVANCE_2(Routine.SHARED, "text", "int8", "text");
 
     /** The script explains which routines have the schema version in their names. */
     private enum Routine {

@@ -30,12 +30,10 @@ final class FenceSql {
             + " FROM pg_catalog.unnest(" + parameter(2, "text[]") + ") AS found)";
 
     /** Parameters: resource, token, holder, lock timeout in milliseconds. */
-    static final String ADVANCE = FenceFunction.ADVANCE.call();
+    static final String ADVANCE = "SELECT " + advance();
 
     /** Like {@link #ADVANCE}, with the result of {@link #ADVANCE_SOME}. */
-    static final String ADVANCE_ONE = "SELECT pg_catalog.count(*) FROM "
-            + FenceFunction.ADVANCE.on(
-                    parameter(1, "text"), parameter(2, "int8"), parameter(3, "text"), parameter(4, "int4"));
+    static final String ADVANCE_ONE = "SELECT pg_catalog.count(*) FROM " + advance();
 
     /**
      * Like {@link #ADVANCE}, with arrays. Stops at the first resource that is locked, is entered or rejects its token,
@@ -60,8 +58,8 @@ final class FenceSql {
     /** Parameters: resource, token, holder, lock timeout and idle timeout in milliseconds. */
     static final String CHECK = FenceFunction.CHECK.call() + PROBING;
 
-    /** Like {@link #CHECK}, and tells whether it has advanced and locked the fence. */
-    static final String TRY_ENTER = FenceFunction.TRY_ENTER.call();
+    /** Like {@link #CHECK}, but requires the exact token. */
+    static final String LOCK = FenceFunction.LOCK_PREPARED.call();
 
     /** Follows a statement that wrote nothing. Parameters: resource, token, holder. */
     static final String CONFIRM = FenceFunction.CONFIRM.call();
@@ -186,6 +184,11 @@ final class FenceSql {
                 + (parameters + 1) + ", $" + (parameters + 2) + ", $" + (parameters + 3) + ")"
                 + " AND " + limitLockWaits("'" + lockTimeoutMillis + "'")
                 + " FOR UPDATE)";
+    }
+
+    private static String advance() {
+        return FenceFunction.ADVANCE_PREPARED.on(
+                parameter(1, "text"), parameter(2, "int8"), parameter(3, "text"), parameter(4, "int4"), "true");
     }
 
     private static String quoted(String identifier) {

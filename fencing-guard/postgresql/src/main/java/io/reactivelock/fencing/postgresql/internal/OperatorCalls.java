@@ -41,8 +41,6 @@ public final class OperatorCalls {
     private static final String BLOCKER =
             describeSession("backend_xid", "SELECT xmax FROM fencing_guard" + OF_RESOURCE);
 
-    private static final String FIRST_USER = describeSession("pid", FenceFunction.FIRST_USER.call());
-
     private OperatorCalls() {}
 
     /** Describes the session whose column equals the query's result. Every role may read these columns. */
@@ -74,7 +72,7 @@ public final class OperatorCalls {
      * @param upTo the highest token to reject, 1 to {@link PostgresFence#MAX_TOKEN}
      * @param options the options with the lock timeout
      * @return the call; its update count is 1, or 0 if the resource has no committed fence
-     * @see #awaitFirstUse
+     *
      */
     public static FenceCall fenceOff(String resource, long upTo, FencingGuardOptions options) {
         FenceArguments.requireName("resource", resource);
@@ -87,29 +85,6 @@ public final class OperatorCalls {
                 FENCE_OFF,
                 0,
                 List.of(resource, upTo, lockTimeoutMillis));
-    }
-
-    /**
-     * Returns the call that waits for a transaction in which {@link PostgresFence#tryEnter} has created the fence. Send
-     * it if {@link #fenceOff} has found no fence, and then repeat that call. A schema without the function
-     * {@code fencing_guard_await_first_use_v1} has no such transactions.
-     *
-     * @param fenceOff the call that has found no fence
-     * @return the call; its result has no meaning
-     */
-    public static FenceCall awaitFirstUse(FenceCall fenceOff) {
-        return new FenceCall(fenceOff.what(), FenceFunction.AWAIT_FIRST_USE.call(), 0, fenceOff.parameters());
-    }
-
-    /**
-     * Returns the call that finds the session for which {@link #awaitFirstUse} has waited. Send it after a lock
-     * timeout.
-     *
-     * @param resource the protected resource
-     * @return the call; its result is one row with a text for {@link #blocked}
-     */
-    public static FenceCall firstUser(String resource) {
-        return new FenceCall("search for the blocking session", FIRST_USER, 0, List.of(resource));
     }
 
     /**

@@ -145,18 +145,16 @@ public final class PostgresFence {
     }
 
     /**
-     * Builds the first statement of a transaction that advances the fence itself. Its one value is true if it has the
-     * effect of {@link #advance(String, FencingToken)} and {@link #check(String, FencingToken)}. Otherwise the caller
-     * must roll back and send these two. A fence that it creates is invisible until the commit; see
-     * {@link OperatorCalls#awaitFirstUse}.
+     * Returns a {@link #check(String, FencingToken)} that requires the exact token, as the first statement of the guard's
+     * own transaction.
      *
      * @param resource the resource to write
      * @param token the holder's fencing token
-     * @return the call
+     * @return the call; its result is one row without a value
      */
-    public FenceCall tryEnter(String resource, FencingToken token) {
+    public FenceCall lock(String resource, FencingToken token) {
         FenceCall check = check(resource, token);
-        return new FenceCall(check.what(), FenceSql.TRY_ENTER, 0, check.parameters());
+        return new FenceCall(check.what(), FenceSql.LOCK, 0, check.parameters());
     }
 
     /**

@@ -11,6 +11,7 @@ import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
 import io.reactivelock.shared.internal.TextCache;
 import java.io.EOFException;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
@@ -52,19 +53,26 @@ final class MySqlUpdateRunner {
         MySqlWrite write = parse(sql);
         FenceCall call = write.isPlain() ? MySqlFenceSql.update(resource, token, write) : null;
         String description = call == null ? MySqlFenceSql.describe("update of", resource, token) : call.what();
-        return new Update(description, call == null ? Update.UNCOUNTED : write.parameters(), false, values -> {
-            Mono<Long> inTransaction = Mono.defer(() -> runner.run(
-                    guarded.get(),
-                    transaction -> count(transaction.monitored(), new Sql(write.sql(), values.list(), true))
-                            .onErrorMap(e -> errors.translateUserError(description, Stage.OPEN, e))));
-            if (call == null || !values.isRepeatable()) {
-                return inTransaction;
-            }
-            return runner.executeUserSql(
-                            description, session -> unlessInCluster(session, description, Sql.of(call, values.list())))
-                    .onErrorReturn(errors::needsTransaction, 0L)
-                    .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
-        });
+        BiFunction<MonitoredSession<?>, Update.Values, Mono<Long>> unchanged =
+                (session, values) -> count(session, new Sql(write.sql(), values.list(), true))
+                        .onErrorMap(e -> errors.translateUserError(description, Stage.OPEN, e));
+        return new Update(
+                description,
+                call == null ? Update.UNCOUNTED : write.parameters(),
+                false,
+                values -> {
+                    Mono<Long> inTransaction = Mono.defer(() ->
+                            runner.run(guarded.get(), transaction -> unchanged.apply(transaction.monitored(), values)));
+                    if (call == null || !values.isRepeatable()) {
+                        return inTransaction;
+                    }
+                    return runner.executeUserSql(
+                                    description,
+                                    session -> unlessInCluster(session, description, Sql.of(call, values.list())))
+                            .onErrorReturn(errors::needsTransaction, 0L)
+                            .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
+                },
+                unchanged);
     }
 
     /**
@@ -74,16 +82,17 @@ final class MySqlUpdateRunner {
     Update update(MySqlRowFence rows, String sql) {
         MySqlWrite write = parse(sql);
         FenceCall call = rows.update(write);
+        BiFunction<MonitoredSession<?>, Update.Values, Mono<Long>> send =
+                (session, values) -> count(session, Sql.of(call, values.list()))
+                        .flatMap(written -> written > 0
+                                ? Mono.just(written)
+                                : verify(session, rows, false).thenReturn(0L));
         return new Update(
                 call.what(),
                 write.parameters(),
                 false,
-                values -> runner.executeUserSql(
-                        call.what(),
-                        session -> count(session, Sql.of(call, values.list()))
-                                .flatMap(written -> written > 0
-                                        ? Mono.just(written)
-                                        : verify(session, rows, false).thenReturn(0L))));
+                values -> runner.executeUserSql(call.what(), session -> send.apply(session, values)),
+                send.andThen(written -> written.onErrorMap(e -> runner.explain(call.what(), e))));
     }
 
     /** Advances the rows of a key, and rolls back unless it has rows and all then have this token and holder. */

@@ -27,6 +27,10 @@ final class PostgresScript {
         return this;
     }
 
+    boolean isEmpty() {
+        return text.isEmpty();
+    }
+
     /** Returns the request. Unless its values are bound, {@link PostgresDialect#forDriver} turns them into literals. */
     Sql toSql(boolean mayBind) {
         return new Sql(text.toString(), values, false, !mayBind || values.size() > MAX_BOUND);

@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal.session;
 
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 
@@ -57,12 +58,9 @@ public interface SqlSession<C> extends PhysicalConnection {
     /** Returns which SQL this driver can send with parameters on PostgreSQL, without an additional round trip. */
     Binding binding();
 
-    /**
-     * Returns whether BEGIN and a short call cost this driver less as one request with literals than as two requests,
-     * on PostgreSQL. If such a request fails, its error must carry any warning of BEGIN as a suppressed exception.
-     */
-    default boolean prefersOneRequest() {
-        return false;
+    /** Returns the database's address within a routing pool: empty if the pool has only one, or null if it is unknown. */
+    default @Nullable String address() {
+        return "";
     }
 
     C connection();

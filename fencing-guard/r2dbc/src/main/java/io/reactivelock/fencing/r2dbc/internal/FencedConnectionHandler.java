@@ -127,7 +127,7 @@ final class FencedConnectionHandler extends Handle {
             return wrap(value, statement);
         }
         if (method.getName().equals("add")) {
-            statement = connection.leases.guard().read(statement, String.valueOf(arguments[0]));
+            statement = connection.leases.runner().read(statement, String.valueOf(arguments[0]));
             batchSql.add(String.valueOf(arguments[0]));
         }
         if (value instanceof Batch other && value != target) {
@@ -153,7 +153,7 @@ final class FencedConnectionHandler extends Handle {
                 .<Supplier<UserRequest>>map(sql -> () -> {
                     Batch part = connection.delegate.createBatch().add(sql);
                     return new UserRequest(
-                            part, part.execute(), connection.leases.guard().read(UserStatement.NONE, sql));
+                            part, part.execute(), connection.leases.runner().read(UserStatement.NONE, sql));
                 })
                 .toList();
     }

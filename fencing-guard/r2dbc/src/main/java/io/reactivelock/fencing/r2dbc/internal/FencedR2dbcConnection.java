@@ -8,9 +8,9 @@ import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.internal.ApplicationTransaction;
 import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.OptionalSteps;
+import io.reactivelock.fencing.internal.locking.RolledBackWrites;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.fencing.internal.turns.RolledBackWrites;
 import io.reactivelock.fencing.r2dbc.internal.BarrierHandler.Origin;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.ReplyTimeouts;
@@ -285,7 +285,8 @@ final class FencedR2dbcConnection {
             isReleased = true;
             return controller.beforeClose(isCancelled);
         });
-        return leases.timeouts()
+        return leases.runner()
+                .timeouts()
                 .limit(cleanup)
                 .then(Mono.fromSupplier(controller::mustDiscardConnection))
                 .onErrorReturn(true)
@@ -299,7 +300,7 @@ final class FencedR2dbcConnection {
         }
         controller.warnIfForeign();
         Mono<Void> release = Mono.create(sink -> PooledConnections.release(
-                delegate, mustDiscard, leases.timeouts(), Context.of(sink.contextView()), sink::success));
+                delegate, mustDiscard, leases.runner().timeouts(), Context.of(sink.contextView()), sink::success));
         return mustDiscard ? controller.stopStatement().then(release) : release;
     }
 }

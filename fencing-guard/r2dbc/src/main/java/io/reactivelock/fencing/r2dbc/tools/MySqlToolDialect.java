@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcTransientResourceException;
-import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.util.Collection;
@@ -14,7 +14,7 @@ import reactor.core.publisher.Mono;
  * lock waits with a temporary session setting, and locks names through the rows of a {@link SlotTableLock}.
  * Thread-safe.
  */
-record MySqlToolDialect(CallRunner<Connection> runner) implements ToolDialect {
+record MySqlToolDialect(FencedLeases<Connection> leases) implements ToolDialect {
     private static final Pattern LOCKING =
             Pattern.compile("\\b(FOR\\s+(UPDATE|SHARE)|LOCK\\s+IN\\s+SHARE\\s+MODE)\\b", Pattern.CASE_INSENSITIVE);
 
@@ -26,8 +26,10 @@ record MySqlToolDialect(CallRunner<Connection> runner) implements ToolDialect {
     @Override
     public <T> Mono<T> lockRows(Connection connection, String description, Mono<T> select) {
         return Mono.defer(() -> MySqlWaits.sequential(
-                        runner.join(connection, description), runner.options().lockTimeout(), select))
-                .onErrorMap(e -> isMappingError(e) ? e : runner.explain(description, e));
+                        leases.runner().join(connection, description),
+                        leases.runner().options().lockTimeout(),
+                        select))
+                .onErrorMap(e -> isMappingError(e) ? e : leases.runner().explain(description, e));
     }
 
     /**
@@ -40,12 +42,12 @@ record MySqlToolDialect(CallRunner<Connection> runner) implements ToolDialect {
 
     @Override
     public NameLock nameLock(Collection<String> names) {
-        return SlotTableLock.of(runner, names);
+        return SlotTableLock.of(leases.runner(), names);
     }
 
     @Override
     public Mono<Void> createLockTable() {
-        return SlotTableLock.createSchema(runner);
+        return SlotTableLock.createSchema(leases.runner());
     }
 
     @Override

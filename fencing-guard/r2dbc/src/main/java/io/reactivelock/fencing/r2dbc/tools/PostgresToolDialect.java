@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
-import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.internal.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Sql;
 import java.util.Collection;
@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import reactor.core.publisher.Mono;
 
 /** The PostgreSQL specifics of {@link RowLock}, {@link TransactionLock} and {@link VersionedWrite}. Thread-safe. */
-record PostgresToolDialect(CallRunner<Connection> runner) implements ToolDialect {
+record PostgresToolDialect(FencedLeases<Connection> leases) implements ToolDialect {
     private static final Pattern LOCKING =
             Pattern.compile("\\bFOR\\s+(NO\\s+KEY\\s+UPDATE|UPDATE|KEY\\s+SHARE|SHARE)\\b", Pattern.CASE_INSENSITIVE);
 
@@ -29,7 +29,7 @@ record PostgresToolDialect(CallRunner<Connection> runner) implements ToolDialect
     @Override
     public <T> Mono<T> lockRows(Connection connection, String description, Mono<T> select) {
         return Mono.defer(() -> {
-                    MonitoredSession<?> session = runner.join(connection, description);
+                    MonitoredSession<?> session = leases.runner().join(connection, description);
                     // The statements are pipelined, and an error in one cancels the others.
                     return Mono.zip(
                             session.send(SET_TIMEOUT.formatted(lockTimeoutMillis())),
@@ -37,7 +37,7 @@ record PostgresToolDialect(CallRunner<Connection> runner) implements ToolDialect
                             session.send(RESTORE_TIMEOUT));
                 })
                 .map(replies -> replies.getT2())
-                .onErrorMap(e -> runner.explain(description, e));
+                .onErrorMap(e -> leases.runner().explain(description, e));
     }
 
     @Override
@@ -45,10 +45,11 @@ record PostgresToolDialect(CallRunner<Connection> runner) implements ToolDialect
         AdvisoryLockSql locks = AdvisoryLockSql.of(names);
         return new NameLock(locks.description(), locks.keys(), (connection, mode) -> {
             Sql sql = Sql.of(mode.waits() ? locks.waiting(lockTimeoutMillis()) : locks.trying());
-            return runner.inCallerTransaction(
-                    connection,
-                    locks.description(),
-                    session -> session.row(sql).map(reply -> Boolean.valueOf(reply.text())));
+            return leases.runner()
+                    .inCallerTransaction(
+                            connection,
+                            locks.description(),
+                            session -> session.row(sql).map(reply -> Boolean.valueOf(reply.text())));
         });
     }
 
@@ -63,6 +64,6 @@ record PostgresToolDialect(CallRunner<Connection> runner) implements ToolDialect
     }
 
     private long lockTimeoutMillis() {
-        return runner.options().lockTimeout().toMillis();
+        return leases.runner().options().lockTimeout().toMillis();
     }
 }

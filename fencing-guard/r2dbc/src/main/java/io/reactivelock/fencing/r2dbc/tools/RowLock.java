@@ -83,7 +83,7 @@ public final class RowLock {
             BiFunction<? super Connection, ? super List<R>, ? extends Publisher<? extends T>> work) {
         requireLocking(sql);
         Objects.requireNonNull(work, "work");
-        return dialect.runner()
+        return dialect.leases()
                 .inTransaction(
                         DESCRIPTION,
                         connection -> this.<R>lock(connection, sql, bind, row)

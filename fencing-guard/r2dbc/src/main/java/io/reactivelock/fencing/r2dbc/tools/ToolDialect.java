@@ -3,7 +3,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.FencedLeases;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.util.Collection;
 import java.util.List;
@@ -16,11 +16,12 @@ import reactor.core.publisher.Mono;
  */
 interface ToolDialect {
     static ToolDialect of(ConnectionFactory pool, FencingGuardOptions options) {
-        CallRunner<Connection> runner = R2dbcPool.runner(pool, options);
-        return R2dbcPool.isMySql(pool) ? new MySqlToolDialect(runner) : new PostgresToolDialect(runner);
+        FencedLeases<Connection> leases = FencedLeases.of(R2dbcPool.runner(pool, options));
+        return R2dbcPool.isMySql(pool) ? new MySqlToolDialect(leases) : new PostgresToolDialect(leases);
     }
 
-    CallRunner<Connection> runner();
+    /** Returns the source of transactions that check the fenced leases around them. */
+    FencedLeases<Connection> leases();
 
     /** Returns whether the SQL contains the keywords of a locking clause, even in a comment or string literal. */
     boolean isLocking(String sql);

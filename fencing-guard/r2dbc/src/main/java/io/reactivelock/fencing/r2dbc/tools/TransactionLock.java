@@ -188,7 +188,7 @@ public final class TransactionLock {
             marked = mark.mark(marked);
         }
         Function<Connection, Publisher<T>> whenLocked = marked;
-        Mono<T> call = dialect.runner()
+        Mono<T> call = dialect.leases()
                 .inLockingTransaction(
                         locks.description(),
                         isLimited -> connection -> locks.acquire()

@@ -94,7 +94,7 @@ public final class VersionedWrite {
             Function<? super Connection, ? extends Publisher<Versioned<T>>> read,
             UnaryOperator<T> change,
             BiFunction<? super Connection, ? super Versioned<T>, ? extends Publisher<Long>> write) {
-        return dialect.runner()
+        return dialect.leases()
                 .<T>inTransaction("versioned write", connection -> attempt(connection, false, read, change, write))
                 .retryWhen(backoff.retry());
     }

@@ -3,7 +3,7 @@ package io.reactivelock.spring.client;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.AdvanceRegistry;
+import io.reactivelock.shared.internal.KnownTokens;
 import reactor.core.publisher.Mono;
 
 /**
@@ -13,9 +13,6 @@ import reactor.core.publisher.Mono;
 record PoolsOnlyGuard(FencingGuardOptions options) implements FencingGuard {
     @Override
     public Mono<Void> advance(String resource, FencingToken token) {
-        return Mono.deferContextual(context -> {
-            AdvanceRegistry.noteFencedWithoutAdvance(token, options, context);
-            return Mono.empty();
-        });
+        return Mono.fromRunnable(() -> KnownTokens.track(token).advanceIn(this, "", options));
     }
 }

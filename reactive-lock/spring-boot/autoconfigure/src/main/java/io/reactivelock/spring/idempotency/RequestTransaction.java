@@ -10,12 +10,12 @@ import io.r2dbc.spi.R2dbcException;
 import io.r2dbc.spi.Result;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.AdvanceRegistry;
 import io.reactivelock.fencing.internal.Isolation;
 import io.reactivelock.fencing.internal.RestartableTransaction;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.idempotency.internal.Problem;
+import io.reactivelock.shared.internal.KnownTokens;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -157,7 +157,7 @@ final class RequestTransaction {
      */
     Mono<Void> checkLease() {
         return Mono.deferContextual(current -> Lease.current(current)
-                        .map(lease -> AdvanceRegistry.optionsOf(lease.token()))
+                        .filter(lease -> KnownTokens.isFenced(lease.token()))
                         .isEmpty()
                 ? Mono.empty()
                 : (isMySql ? run("SET @fencing_guard_check = UUID_SHORT()") : Mono.<Void>empty())

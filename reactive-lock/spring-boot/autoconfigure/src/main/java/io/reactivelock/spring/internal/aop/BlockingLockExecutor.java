@@ -31,7 +31,7 @@ import reactor.core.publisher.Mono;
  */
 record BlockingLockExecutor(
         BlockingLockClient locks,
-        AdvancingClients advancing,
+
         Locked.OnBusy onBusy,
         Mono<FencingGuard> guard,
         boolean isGuardNamed,
@@ -46,23 +46,16 @@ record BlockingLockExecutor(
      */
     static BlockingLockExecutor of(MergedAnnotation<Locked> annotation, ConfigurableListableBeanFactory beans) {
         BlockingLockClient locks = beans.getBean(LockedMethodInterceptor.BLOCKING_CLIENT, BlockingLockClient.class);
-        AdvancingClients advancing = beans.getBean(AdvancingClients.class);
+
         Locked.OnBusy onBusy = LockedAnnotations.onBusy(annotation);
         if (!LockedAnnotations.isFenced(annotation)) {
-            return new BlockingLockExecutor(
-                    locks.unfenced(), advancing, onBusy, Mono.empty(), false, null, failure -> false);
+            return new BlockingLockExecutor(locks.unfenced(), onBusy, Mono.empty(), false, null, failure -> false);
         }
         Mono<FencingGuard> guard = GuardResolver.resolve(annotation, beans);
         boolean isGuardNamed = !annotation.getString("guard").isEmpty();
         FencedPools pools = beans.getBeanProvider(FencedPools.class).getIfAvailable();
         return new BlockingLockExecutor(
-                locks,
-                advancing,
-                onBusy,
-                guard,
-                isGuardNamed,
-                pools,
-                failure -> GuardSchema.invalidateIfMissing(beans, failure));
+                locks, onBusy, guard, isGuardNamed, pools, failure -> GuardSchema.invalidateIfMissing(beans, failure));
     }
 
     /** Returns the result of the work, or empty if it was skipped. */
@@ -93,11 +86,10 @@ record BlockingLockExecutor(
                     TestTransactionFence.aboveFence(request, activeGuard),
                     TestTransactionFence.withTokenCheck(work, activeGuard));
         }
-        // On JDBC, the grant or the first statement advances the fence, because the pool may have no spare connection.
+        // On JDBC, the first statement advances the fence, because the pool may have no spare connection.
         boolean advancesImplicitly =
                 activeGuard.fence() instanceof DataSource && (pools == null || pools.advancesAtFirstStatement());
-        BlockingLockClient client =
-                advancesImplicitly ? advancing.of(activeGuard, pools).orElse(locks) : locks.guard(activeGuard);
+        BlockingLockClient client = advancesImplicitly ? locks : locks.guard(activeGuard);
         return execute(isGuardNamed ? client.fencedOnlyBy(activeGuard) : client, request, work);
     }
 

@@ -5,10 +5,11 @@ import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.turns.RolledBackWrites;
+import io.reactivelock.fencing.internal.locking.LockFence;
+import io.reactivelock.fencing.internal.locking.RolledBackWrites;
 import io.reactivelock.spring.LeaderOnly;
 import io.reactivelock.spring.internal.aop.GuardResolver;
-import io.reactivelock.spring.internal.aop.PoolVisibility;
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
@@ -64,8 +65,7 @@ interface LeaderFences {
 
         @Override
         public Mono<Void> advance(Lease lease) {
-            return guards.concatMap(
-                            guard -> guard.advance(lease.name(), lease.token()).then(PoolVisibility.mark(guard, lease)))
+            return guards.concatMap(guard -> LockFence.of(guard).advance(List.of(lease)))
                     .then();
         }
 

@@ -51,6 +51,11 @@ record DeclaredTransaction(TransactionAttribute attribute, TransactionIntercepto
                 || propagation == TransactionDefinition.PROPAGATION_NESTED;
     }
 
+    /** Returns whether a call without a transaction begins one. */
+    boolean beginsOutsideTransaction() {
+        return joinsOrCreates() || attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+    }
+
     /** Resolves the transaction manager as Spring does. Returns null if it is missing or ambiguous. */
     @Nullable
     TransactionManager manager(BeanFactory beans) {

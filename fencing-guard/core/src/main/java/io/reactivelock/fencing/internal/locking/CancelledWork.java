@@ -1,4 +1,4 @@
-package io.reactivelock.fencing.internal.turns;
+package io.reactivelock.fencing.internal.locking;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;

@@ -1,8 +1,12 @@
-package io.reactivelock.fencing.internal.turns;
+package io.reactivelock.fencing.internal.locking;
 
+import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.turns.GuardObservation;
+import io.reactivelock.shared.internal.RefusableLease;
 import io.reactivelock.shared.internal.RefusedGrantException;
 import java.util.Objects;
 import java.util.function.Function;
@@ -39,18 +43,37 @@ public final class GrantRetry {
         return request;
     }
 
+    /** Turns the unknown outcome of an advance into a transient failure, because an advance is safe to repeat. (E9) */
+    public static Throwable asRepeatable(Throwable error) {
+        if (error instanceof FencingGuardException unconfirmed && unconfirmed.isOutcomeUnknown()) {
+            // Callers search the causes for an unknown outcome, so the original error must not be among them.
+            return new FencingGuardException(
+                    FencingGuardException.Kind.TRANSIENT,
+                    "an advance is unconfirmed, and is safe to retry (" + unconfirmed.getMessage() + ")",
+                    unconfirmed.getCause());
+        }
+        return error;
+    }
+
     /**
-     * Marks a rejected advance, to distinguish it from a {@link StaleTokenException} of the work. The lock client's
-     * {@code withLock} then frees the lock for the next attempt, in spite of {@link LockRequest#holdAtLeast}. An advance
-     * with an unknown outcome becomes a transient error, because the work has not started.
-     *
-     * @param error the error of the advance
-     * @return the error with which the work under the lock must fail
+     * Returns the error with which the call under a lease must fail after its advance has, for {@link #failed}. It
+     * marks a rejection, to distinguish it from a {@link StaleTokenException} of the work. A nested call's rejection is
+     * final, because it cannot get a new token. (C10, D4)
      */
-    public Throwable advanceFailed(Throwable error) {
-        return error instanceof StaleTokenException stale
+    public static Throwable advanceFailed(Lease lease, Throwable error) {
+        dropMinimumHold(lease);
+        return error instanceof StaleTokenException stale && !lease.isReentry()
                 ? new AdvanceRefused(stale)
-                : FailedAdvance.asRepeatable(error);
+                : asRepeatable(error);
+    }
+
+    /** A minimum hold prevents a second run of the work, but without a first run it would only block a retry. */
+    static void dropMinimumHold(Lease lease) {
+        if (lease instanceof RefusableLease unused) {
+            unused.dropMinimumHold();
+        } else if (!lease.isReentry()) {
+            RefusableLease.markUnused(lease.token());
+        }
     }
 
     /**

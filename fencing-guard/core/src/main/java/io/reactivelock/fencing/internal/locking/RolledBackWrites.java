@@ -1,4 +1,4 @@
-package io.reactivelock.fencing.internal.turns;
+package io.reactivelock.fencing.internal.locking;
 
 import io.reactivelock.fencing.FencingGuardException;
 import org.jspecify.annotations.Nullable;

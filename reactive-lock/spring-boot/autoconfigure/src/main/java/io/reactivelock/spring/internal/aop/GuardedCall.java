@@ -1,0 +1,94 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.Lease;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.internal.locking.GuardedLocking;
+import io.reactivelock.fencing.internal.locking.LockFence;
+import io.reactivelock.spring.internal.OptionalClasses;
+import io.reactivelock.spring.internal.transaction.NestedCallFence;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+
+/**
+ * Runs one call of a reactive method in the guard's lock sequence. Requires the guard's module.
+ *
+ * @param limit adjusts each request, as a job does
+ * @param opensFor whether the method starts with a transaction whose begin can carry a guard's advances
+ */
+record GuardedCall(
+        InvocationLocks<ReactiveLockExecutor> locks,
+        boolean isMultiValue,
+        UnaryOperator<LockRequest> limit,
+        Predicate<Object> opensFor) {
+    private static final boolean HAS_R2DBC = OptionalClasses.has("io.reactivelock.fencing.r2dbc.R2dbcFencingGuard")
+            && OptionalClasses.has("org.springframework.r2dbc.connection.ConnectionHolder");
+
+    /** Starts again if the guard's schema was gone, unless the method may have run. */
+    Flux<Object> run(Supplier<Publisher<Object>> method) {
+        AtomicReference<BooleanSupplier> hasRun = new AtomicReference<>(() -> false);
+        return attempt(method, hasRun)
+                .onErrorResume(
+                        error -> IntStream.range(0, locks.size())
+                                        .anyMatch(i ->
+                                                locks.executor(i).isRepairable().test(error))
+                                && !hasRun.get().getAsBoolean(),
+                        error -> attempt(method, hasRun));
+    }
+
+    private Flux<Object> attempt(Supplier<Publisher<Object>> method, AtomicReference<BooleanSupplier> hasRun) {
+        return guards().flatMapMany(guards -> {
+            List<GuardedLocking.Step<Object>> steps = IntStream.range(0, locks.size())
+                    .mapToObj(i -> step(i, guards.get(i)))
+                    .toList();
+            boolean opens = guards.stream().flatMap(Optional::stream).allMatch(opensFor);
+            Function<List<Lease>, Publisher<Object>> work = held -> {
+                hasRun.set(() -> IntStream.range(0, held.size())
+                        .noneMatch(i ->
+                                steps.get(i).fence() instanceof LockFence fence && fence.needsAdvance(held.get(i))));
+                return HAS_R2DBC && held.stream().anyMatch(Lease::isReentry)
+                        ? checkNestedCalls(guards, held).thenMany(Flux.defer(method))
+                        : method.get();
+            };
+            return opens
+                    ? GuardedLocking.beginningWithTransaction(steps, work)
+                    : GuardedLocking.advancingFirst(steps, work);
+        });
+    }
+
+    private Mono<List<Optional<FencingGuard>>> guards() {
+        return locks.size() == 1
+                ? locks.executor(0).guard().singleOptional().map(List::of)
+                : Flux.range(0, locks.size())
+                        .concatMap(i -> locks.executor(i).guard().singleOptional())
+                        .collectList();
+    }
+
+    private GuardedLocking.Step<Object> step(int index, Optional<FencingGuard> guard) {
+        return new GuardedLocking.Step<>(
+                limit.apply(locks.original(index)),
+                (request, work) ->
+                        locks.executor(index).withLock(locks.afterWaiting(index, request), isMultiValue, work),
+                guard.map(LockFence::of).orElse(null));
+    }
+
+    private static Mono<Void> checkNestedCalls(List<Optional<FencingGuard>> guards, List<Lease> held) {
+        Mono<Void> checks = Mono.empty();
+        for (int i = 0; i < held.size(); i++) {
+            if (held.get(i).isReentry() && guards.get(i).isPresent()) {
+                checks = checks.then(NestedCallFence.check(guards.get(i).get(), held.get(i)));
+            }
+        }
+        return checks;
+    }
+}
