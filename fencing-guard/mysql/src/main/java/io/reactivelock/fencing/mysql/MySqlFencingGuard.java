@@ -14,7 +14,7 @@ import java.util.Objects;
  * <ul>
  *   <li>Parameters are {@code ?}. {@code update} takes one round trip for an UPDATE or DELETE of one table. Other
  *       statements run in a guarded transaction, as do all statements on a cluster or an enforced table.
- *   <li>Timeouts are rounded up to whole seconds. Calls for several resources take one round trip for each.
+ *   <li>Timeouts are rounded up to whole seconds.
  *   <li>{@code check} changes no setting of the session, and cannot see whether it is inside a savepoint. Enforced
  *       tables accept the caller's transaction only while that caller has set {@code @fencing_guard_check}.
  *   <li>An {@code advance} terminates an earlier holder's session if it is still idle in its transaction after its

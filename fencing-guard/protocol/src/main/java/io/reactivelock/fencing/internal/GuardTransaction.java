@@ -151,10 +151,10 @@ public final class GuardTransaction<C> {
     }
 
     /**
-     * Sets a step that restores the session after the commit or the rollback. The outcome is settled by then, so a
+     * Sets a step that restores the session after a rollback. The outcome is settled by then, so a
      * failure closes the connection and does not fail the call.
      */
-    public void cleanUpWith(Mono<Void> step) {
+    public void afterRollback(Mono<Void> step) {
         cleanUp = Mono.defer(() -> monitored.isUnusable() ? Mono.empty() : step)
                 .doOnError(e -> monitored.markUnusable())
                 .onErrorComplete();
@@ -190,7 +190,7 @@ public final class GuardTransaction<C> {
                 .doOnNext(shouldRun -> monitored.forbidRetry())
                 .flatMap(shouldRun -> shouldRun ? body.apply(this) : Mono.empty())
                 .singleOptional()
-                .flatMap(value -> commit().then(cleanUp).then(Mono.justOrEmpty(value)))
+                .flatMap(value -> commit().then(Mono.justOrEmpty(value)))
                 .onErrorResume(this::rollBack);
     }
 

@@ -59,7 +59,7 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
     }
 
     @Test
-    void lockAndWriteCommitsItsAdvanceFirstAndWritesNoEnclosingFence() { // E2
+    void lockAndWriteCommitsItsAdvanceFirstAndWritesItsEnclosingFence() { // E2, E16
         try (GaleraCluster cluster = GaleraCluster.start()) {
             List<MySqlGuardDatabase> nodes = nodes(cluster);
             GuardSubject one = opened(nodes.get(0).prepared(), Map.of());
@@ -76,7 +76,11 @@ public abstract class GaleraContract extends GuardContract<MySqlGuardDatabase> {
             assertThat(await(write)).isEqualTo("done");
 
             Mono<Void> inner = one.lockAndWrite(locks, LockRequest.of(resource + ":inner"), this::insert);
-            await(one.withLock(locks, request, token -> one.write(resource, token, it -> inner)));
+            String checks = "SELECT check_id % 1000000 FROM fencing_guard WHERE resource = '" + resource + "'";
+            long before = nodes.get(0).number(checks);
+            await(one.withLock(locks, request, token -> inner));
+            cluster.awaitReplication();
+            assertThat(nodes.get(1).number(checks)).isNotEqualTo(before);
             assertThat(nodes.get(0).number(countWritten())).isEqualTo(3);
             await(locks.close());
         }

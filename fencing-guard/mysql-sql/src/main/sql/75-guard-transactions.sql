@@ -1,7 +1,7 @@
 
 -- GUARD TRANSACTIONS
--- The procedures behind the guard's write, lockAndWrite and check. They check the token at the start, and keep the
--- fence row locked until the transaction ends.
+-- The procedures behind the guard's write, lockAndWrite and check. They check their own tokens at the start, and keep
+-- those fence rows locked until the transaction ends. They check other leases as an application transaction does.
 
 -- Checks a token and locks the fence, like fencing_guard_pass_v1. A higher token that was never advanced raises the fence
 -- here, so the running statements of earlier holders are terminated too.
@@ -83,16 +83,97 @@ BEGIN
 END
 //
 
--- Begins a guard transaction, checks the token, and records the operation unless it is empty. It turns auto-commit off,
--- so that statements after an unexpected end of the transaction are not committed. After an error other than 1568, the
--- client rolls back and resets the session. The reply's first column is 1 if the work must run or else 0, followed by
--- the session's address for KILL. The second lists the terminated sessions.
-CREATE PROCEDURE IF NOT EXISTS fencing_guard_begin_v1(
-    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT, p_lock_seconds INT,
-    p_idle_seconds INT, p_operation VARBINARY(1536))
+-- Calls fencing_guard_check_v1 for each lease of a list, and adds the position of a stale one to its error.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_check_all_v1(
+    p_leases MEDIUMTEXT CHARACTER SET ascii, p_lease_millis BIGINT, p_lock_seconds INT)
 SQL SECURITY INVOKER
 BEGIN
+    DECLARE v_resource VARBINARY(1536);
+    DECLARE v_token BIGINT;
+    DECLARE v_holder BINARY(16);
+    DECLARE v_role, v_place INT DEFAULT 0;
+    DECLARE v_message VARCHAR(128);
+    DECLARE EXIT HANDLER FOR SQLSTATE 'FG001' BEGIN
+        GET DIAGNOSTICS CONDITION 1 v_message = MESSAGE_TEXT;
+        SET v_message = CONCAT('lease ', v_place, ': ', v_message);
+        RESIGNAL SET MESSAGE_TEXT = v_message;
+    END;
+    WHILE LENGTH(p_leases) > 0 DO
+        CALL fencing_guard_next_lease_v1(p_leases, v_resource, v_token, v_holder, v_role);
+        SET v_place = v_place + 1, @fencing_guard_turn = IF(v_role = 8, 1, NULL);
+        CALL fencing_guard_check_v1(v_resource, v_token, v_holder, p_lease_millis, p_lock_seconds);
+    END WHILE;
+END
+//
+
+-- Checks shared leases in the caller's transaction. An error has the same effect as in fencing_guard_check_v1.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_check_shared_v1(
+    p_leases MEDIUMTEXT CHARACTER SET ascii, p_lock_seconds INT, p_in_cluster BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    BEGIN
+        DECLARE EXIT HANDLER FOR 1305
+            SIGNAL SQLSTATE 'FG003' SET MYSQL_ERRNO = 31103, MESSAGE_TEXT = 'no transaction is open';
+        SAVEPOINT fencing_guard_probe;
+        RELEASE SAVEPOINT fencing_guard_probe;
+    END;
+    BEGIN
+        DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
+            ROLLBACK AND NO CHAIN NO RELEASE;
+            START TRANSACTION READ ONLY;
+            RESIGNAL;
+        END;
+        CALL fencing_guard_hold_v1(p_leases, 'own', p_lock_seconds, p_in_cluster);
+    END;
+END
+//
+
+-- Locks the fences of the leases with the roles 4 to 6, in the order of the list, or rejects a token. It takes no snapshot.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_lock_all_v1(
+    p_leases MEDIUMTEXT CHARACTER SET ascii, p_lease_millis BIGINT, INOUT p_ended MEDIUMTEXT CHARACTER SET ascii)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_resource VARBINARY(1536);
+    DECLARE v_token, v_found BIGINT;
+    DECLARE v_holder BINARY(16);
+    DECLARE v_role, v_place INT DEFAULT 0;
+    WHILE LENGTH(p_leases) > 0 DO
+        CALL fencing_guard_next_lease_v1(p_leases, v_resource, v_token, v_holder, v_role);
+        SET v_place = v_place + 1;
+        IF v_role >= 4 THEN
+            UPDATE fencing_guard FORCE INDEX (PRIMARY)
+            SET check_id = CAST(@fencing_guard_check AS UNSIGNED), check_session = CONNECTION_ID(),
+                check_until = UTC_TIMESTAMP(6) + INTERVAL p_lease_millis * 1000 MICROSECOND
+            WHERE resource = v_resource AND token = v_token AND holder = v_holder;
+            IF ROW_COUNT() < 1 THEN
+                CALL fencing_guard_require_primary_v1();
+                SELECT MAX(token) INTO v_found FROM fencing_guard FORCE INDEX (PRIMARY)
+                WHERE resource = v_resource FOR UPDATE;
+                IF v_role <> 6 OR v_found >= v_token THEN
+                    CALL fencing_guard_refuse_lease_v1(v_place, v_token, v_found);
+                END IF;
+                CALL fencing_guard_stop_and_pass_v1(v_resource, v_token, v_holder, p_lease_millis, p_ended);
+            END IF;
+        END IF;
+    END WHILE;
+END
+//
+
+-- Advances the leases that are due, begins a guard transaction, checks its leases, and records the operation of
+-- p_resource unless that is empty. If p_leases is empty, the only lease is p_resource, and p_role is one of 4 to 6.
+-- After entering a lease, the session needs fencing_guard_check_and_commit_v1 or fencing_guard_leave_v1.
+-- It turns auto-commit off, so that statements after an unexpected end of the transaction are not committed. After an
+-- error other than 1568, the client rolls back and resets the session. The reply's first column is 1 if the work must
+-- run or else 0, followed by the session's address for KILL. The second lists the terminated sessions.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_begin_v1(
+    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_role INT, p_leases MEDIUMTEXT CHARACTER SET ascii,
+    p_lease_millis BIGINT, p_lock_seconds INT, p_idle_seconds INT, p_grace_millis INT, p_operation VARBINARY(1536))
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_timeout BIGINT DEFAULT @@session.innodb_lock_wait_timeout;
+    DECLARE v_left INT DEFAULT LEAST(v_timeout, p_lock_seconds);
     DECLARE v_first INT DEFAULT 1;
+    DECLARE v_is_done BOOLEAN;
     DECLARE v_ended MEDIUMTEXT CHARACTER SET ascii DEFAULT '';
     BEGIN
         DECLARE EXIT HANDLER FOR 1305 BEGIN END;
@@ -100,11 +181,42 @@ BEGIN
         RELEASE SAVEPOINT fencing_guard_probe;
         SIGNAL SQLSTATE '25001' SET MYSQL_ERRNO = 1568, MESSAGE_TEXT = 'a transaction is already open';
     END;
-    SET @fencing_guard_idle = @@session.wait_timeout, @fencing_guard_wait = @@session.innodb_lock_wait_timeout,
-        @fencing_guard_check = UUID_SHORT(), @@session.autocommit = 0,
+    SET @fencing_guard_idle = @@session.wait_timeout, @fencing_guard_wait = v_timeout;
+    IF LENGTH(p_leases) > 0 THEN
+        IF INSTR(p_leases, ':1,') OR INSTR(p_leases, ':5,') THEN
+            CALL fencing_guard_advance_all_v1(p_leases, p_lock_seconds, p_grace_millis, v_ended);
+        END IF;
+        IF INSTR(p_leases, ':0,') OR INSTR(p_leases, ':1,') THEN
+            CALL fencing_guard_enter_v1(p_leases, 'compare');
+        END IF;
+    ELSEIF p_role = 5 THEN
+        SET TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE;
+        START TRANSACTION;
+        SET @@session.innodb_lock_wait_timeout = 1;
+        CALL fencing_guard_try_advance_v1(p_resource, p_token, p_holder, v_left, p_grace_millis, v_is_done);
+        COMMIT AND NO CHAIN NO RELEASE;
+        IF NOT v_is_done THEN
+            SET @@session.innodb_lock_wait_timeout = v_timeout;
+            CALL fencing_guard_advance_all_v1(
+                CONCAT(HEX(p_resource), ':', p_token, ':', HEX(p_holder), ':5,'), v_left, p_grace_millis, v_ended);
+        END IF;
+    END IF;
+    SET @fencing_guard_check = UUID_SHORT(), @@session.autocommit = 0,
         @@session.wait_timeout = LEAST(CAST(@@session.wait_timeout AS SIGNED), p_idle_seconds),
-        @@session.innodb_lock_wait_timeout = LEAST(CAST(@@session.innodb_lock_wait_timeout AS SIGNED), p_lock_seconds);
-    CALL fencing_guard_stop_and_pass_v1(p_resource, p_token, p_holder, p_lease_millis, v_ended);
+        @@session.innodb_lock_wait_timeout = LEAST(v_timeout, p_lock_seconds);
+    IF LENGTH(p_leases) > 0 THEN
+        CALL fencing_guard_lock_all_v1(p_leases, p_lease_millis, v_ended);
+    ELSE
+        -- The check columns let the next holder, of any release, terminate this session if it pauses.
+        UPDATE fencing_guard FORCE INDEX (PRIMARY)
+        SET check_id = CAST(@fencing_guard_check AS UNSIGNED), check_session = CONNECTION_ID(),
+            check_until = UTC_TIMESTAMP(6) + INTERVAL p_lease_millis * 1000 MICROSECOND
+        WHERE resource = p_resource AND token = p_token AND holder = p_holder;
+        IF ROW_COUNT() < 1 THEN
+            CALL fencing_guard_lock_all_v1(
+                CONCAT(HEX(p_resource), ':', p_token, ':', HEX(p_holder), ':', p_role, ','), p_lease_millis, v_ended);
+        END IF;
+    END IF;
     IF LENGTH(p_operation) > 0 THEN
         BEGIN
             DECLARE EXIT HANDLER FOR 1062 SET v_first = 0;
@@ -116,90 +228,6 @@ BEGIN
     SELECT CONCAT_WS(' ', v_first, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun,
         CONCAT(',', v_ended) AS ended;
 END
-//
-
--- Advances a fence and begins a guard transaction, so that lockAndWrite needs only one commit. It replies like
--- fencing_guard_begin_v1. If the fence stays locked, a session has entered, or the token is not higher, it calls
--- fencing_guard_advance_v1 instead and begins nothing. The client sees that reply, and calls fencing_guard_begin_v1.
--- Do not call it in a cluster, where only a committed advance proves that this node has the last holder's writes.
-CREATE PROCEDURE IF NOT EXISTS fencing_guard_quick_begin_v1(
-    p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_lease_millis BIGINT, p_lock_seconds INT,
-    p_idle_seconds INT, p_grace_millis INT)
-SQL SECURITY INVOKER
-whole: BEGIN
-    -- as in fencing_guard_name_entries
-    DECLARE v_names VARBINARY(64)
-        DEFAULT CONCAT('fencing_guard ', LEFT(SHA2(CONCAT(HEX(DATABASE()), ' ', HEX(p_resource)), 256), 40), ' ');
-    DECLARE v_transaction, v_statement BIGINT UNSIGNED;
-    DECLARE v_is_new BOOLEAN;
-    BEGIN
-        DECLARE EXIT HANDLER FOR 1305 BEGIN END;
-        SAVEPOINT fencing_guard_probe;
-        RELEASE SAVEPOINT fencing_guard_probe;
-        SIGNAL SQLSTATE '25001' SET MYSQL_ERRNO = 1568, MESSAGE_TEXT = 'a transaction is already open';
-    END;
-    SET @fencing_guard_idle = @@session.wait_timeout, @fencing_guard_wait = @@session.innodb_lock_wait_timeout,
-        @fencing_guard_check = UUID_SHORT(), @@session.autocommit = 0, @@session.innodb_lock_wait_timeout = 1,
-        @@session.wait_timeout = LEAST(CAST(@@session.wait_timeout AS SIGNED), p_idle_seconds);
-    attempt: BEGIN
-        -- a snapshot conflict, a fence that is not lower, or a deadlock
-        DECLARE EXIT HANDLER FOR 1020, 1062, 1213 BEGIN END;
-        -- this wait counts as the first round of fencing_guard_change_v1
-        DECLARE EXIT HANDLER FOR 1205 BEGIN
-            ROLLBACK AND NO CHAIN NO RELEASE;
-            CALL fencing_guard_end_check(p_resource, p_token - 1);
-            SET p_lock_seconds = LEAST(CAST(@fencing_guard_wait AS SIGNED), p_lock_seconds) - 1, p_grace_millis = 0;
-        END;
-        -- This search must precede the write. A transaction that has passed its commit check locks the index entry, and
-        -- MariaDB runs no handler if the UPDATE times out there, so the fallback would never terminate it.
-        CALL fencing_guard_quick_find_v1(v_names, v_transaction);
-        IF v_transaction IS NOT NULL THEN
-            LEAVE attempt;
-        END IF;
-        -- The check columns let the next holder, of any release, terminate this session if it pauses.
-        UPDATE fencing_guard FORCE INDEX (PRIMARY)
-        SET token = p_token, holder = p_holder, advanced_at = UTC_TIMESTAMP(6),
-            check_id = CAST(@fencing_guard_check AS UNSIGNED), check_session = CONNECTION_ID(),
-            check_until = UTC_TIMESTAMP(6) + INTERVAL p_lease_millis * 1000 MICROSECOND
-        WHERE resource = p_resource AND token < p_token;
-        IF ROW_COUNT() < 1 THEN
-            -- A new fence commits separately. Otherwise the locks on the index gap and on the floor would last as long
-            -- as the work, and block other new resources and the cleanup.
-            ROLLBACK AND NO CHAIN NO RELEASE;
-            SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-            START TRANSACTION;
-            SELECT COUNT(*) INTO v_is_new FROM fencing_guard FORCE INDEX (PRIMARY)
-            WHERE resource = '' AND token < p_token LOCK IN SHARE MODE;
-            IF NOT v_is_new THEN
-                LEAVE attempt;
-            END IF;
-            INSERT INTO fencing_guard (resource, token, holder, advanced_at)
-            VALUES (p_resource, p_token, p_holder, UTC_TIMESTAMP(6));
-        END IF;
-        -- This search must follow the write, which keeps further statements from passing their check.
-        CALL fencing_guard_quick_find_v1(CONCAT(v_names, 's'), v_statement);
-        IF v_statement IS NULL AND CONCAT(@@read_only) IN ('0', 'OFF') THEN
-            IF v_is_new THEN
-                COMMIT AND NO CHAIN NO RELEASE;
-                UPDATE fencing_guard FORCE INDEX (PRIMARY)
-                SET check_id = CAST(@fencing_guard_check AS UNSIGNED), check_session = CONNECTION_ID(),
-                    check_until = UTC_TIMESTAMP(6) + INTERVAL p_lease_millis * 1000 MICROSECOND
-                WHERE resource = p_resource AND token = p_token AND holder = p_holder;
-                IF ROW_COUNT() < 1 THEN
-                    LEAVE attempt;
-                END IF;
-            END IF;
-            SET @@session.innodb_lock_wait_timeout = LEAST(CAST(@fencing_guard_wait AS SIGNED), p_lock_seconds);
-            SAVEPOINT fencing_guard;
-            SELECT CONCAT_WS(' ', 1, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun;
-            LEAVE whole;
-        END IF;
-    END attempt;
-    ROLLBACK AND NO CHAIN NO RELEASE;
-    SET @@session.autocommit = 1, @@session.wait_timeout = @fencing_guard_idle,
-        @@session.innodb_lock_wait_timeout = @fencing_guard_wait;
-    CALL fencing_guard_advance_v1(p_resource, p_token, p_holder, p_lock_seconds, p_grace_millis);
-END whole
 //
 
 -- Begins a guard transaction without a fence, and records the operation unless it is empty. With p_restart, it first
@@ -260,6 +288,22 @@ BEGIN
     SET @@session.autocommit = 1, @@session.wait_timeout = @fencing_guard_idle,
         @@session.innodb_lock_wait_timeout = @fencing_guard_wait,
         @fencing_guard_idle = NULL, @fencing_guard_wait = NULL, @fencing_guard_check = NULL;
+    SELECT 'committed' AS outcome;
+END
+//
+
+-- Checks the enclosing and shared leases of a guard transaction, and then has the effect and the reply of
+-- fencing_guard_commit_v1. It also leaves.
+CREATE PROCEDURE IF NOT EXISTS fencing_guard_check_and_commit_v1(
+    p_leases MEDIUMTEXT CHARACTER SET ascii, p_lock_seconds INT, p_in_cluster BOOLEAN)
+SQL SECURITY INVOKER
+BEGIN
+    RELEASE SAVEPOINT fencing_guard;
+    CALL fencing_guard_hold_v1(p_leases, 'check', p_lock_seconds, p_in_cluster);
+    COMMIT AND NO CHAIN NO RELEASE;
+    CALL fencing_guard_leave_v1();
+    SET @@session.autocommit = 1, @@session.wait_timeout = @fencing_guard_idle,
+        @@session.innodb_lock_wait_timeout = @fencing_guard_wait, @fencing_guard_idle = NULL, @fencing_guard_wait = NULL;
     SELECT 'committed' AS outcome;
 END
 //
