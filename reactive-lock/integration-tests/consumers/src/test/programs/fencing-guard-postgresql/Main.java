@@ -1,8 +1,9 @@
-import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.postgresql.RowFence;
+import io.reactivelock.fencing.postgresql.internal.PostgresSchema;
 
 class Main {
     public static void main(String[] arguments) throws Exception {
-        System.out.println("held " + PostgresFence.create(FencingGuardOptions.defaults()).createSchema().what());
+        RowFence rows = RowFence.of("fencing_guard", "resource", "");
+        System.out.println(PostgresSchema.SCRIPT.contains(rows.table()) ? "held createSchema" : "no script");
     }
 }

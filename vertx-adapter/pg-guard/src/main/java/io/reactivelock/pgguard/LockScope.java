@@ -1,7 +1,7 @@
 package io.reactivelock.pgguard;
 
 import io.reactivelock.Lease;
-import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -3,9 +3,9 @@ package io.reactivelock.pgguard;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.SqlOnce;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
+import io.reactivelock.fencing.internal.once.SqlOnce;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.reactivelock.pgguard.internal.ClientPool;
 import io.reactivelock.pgguard.internal.Futures;
@@ -104,7 +104,7 @@ public final class VertxOnce {
 
     /**
      * Sets the length of the longest result that {@link #remember} stores. The default is {@link
-     * PostgresFence#MAX_RESULT}. A longer result fails the call, and so does a result that its column cannot hold. On
+     * FenceLimits#MAX_RESULT}. A longer result fails the call, and so does a result that its column cannot hold. On
      * MySQL, the column holds 65,535 bytes of UTF-8 unless you change its type to MEDIUMTEXT.
      *
      * @param value from 1 to 8,000,000 characters

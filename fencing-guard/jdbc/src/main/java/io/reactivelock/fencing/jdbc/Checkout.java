@@ -2,7 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
-import io.reactivelock.fencing.internal.SessionState;
+import io.reactivelock.fencing.internal.call.SessionState;
 import io.reactivelock.sql.internal.MySqlSessions;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import io.reactivelock.sql.internal.pools.JdbcConnections;

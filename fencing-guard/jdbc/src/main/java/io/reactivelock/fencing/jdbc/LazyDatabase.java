@@ -4,7 +4,8 @@ import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors;
+import io.reactivelock.fencing.internal.postgresql.PostgresErrors;
+import io.reactivelock.fencing.internal.session.FenceErrors;
 import io.reactivelock.sql.internal.MySqlFailure;
 import io.reactivelock.sql.internal.ProductNames;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
@@ -133,6 +134,6 @@ final class LazyDatabase {
         JdbcPool pool = postgres.pool();
         return MySqlFailure.isLoginRejected(error, pool::number)
                 ? new MySqlErrors(pool::number).ofConnecting(DESCRIPTION, error)
-                : new FenceErrors(pool::state).ofConnecting(DESCRIPTION, error);
+                : new PostgresErrors(pool::state).ofConnecting(DESCRIPTION, error);
     }
 }

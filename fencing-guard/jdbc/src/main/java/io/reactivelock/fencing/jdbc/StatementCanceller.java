@@ -2,7 +2,7 @@ package io.reactivelock.fencing.jdbc;
 
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.fencing.internal.CancelBackoff;
+import io.reactivelock.fencing.internal.call.CancelBackoff;
 import java.sql.SQLException;
 import java.sql.Statement;
 import java.time.Duration;

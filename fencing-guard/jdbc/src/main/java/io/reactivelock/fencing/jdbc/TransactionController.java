@@ -3,7 +3,7 @@ package io.reactivelock.fencing.jdbc;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.ApplicationTransaction;
+import io.reactivelock.fencing.internal.application.ApplicationTransaction;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.StatementText;
 import io.reactivelock.fencing.internal.text.UserStatement;

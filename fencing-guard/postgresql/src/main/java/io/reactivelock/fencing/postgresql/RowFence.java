@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.postgresql;
 
-import io.reactivelock.fencing.postgresql.internal.FenceArguments;
+import io.reactivelock.fencing.postgresql.internal.PostgresNames;
 import java.util.Objects;
 
 /**
@@ -30,8 +30,8 @@ public record RowFence(String table, String column, String prefix) {
      * @param prefix the part of the lock name before the key
      */
     public RowFence {
-        FenceArguments.requireName("table", table);
-        FenceArguments.requireName("column", column);
+        PostgresNames.requireName("table", table);
+        PostgresNames.requireName("column", column);
         Objects.requireNonNull(prefix, "prefix");
     }
 

@@ -2,8 +2,10 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.cleanup.CleanupRules;
 import io.reactivelock.fencing.internal.cleanup.FenceRefresh;
+import io.reactivelock.fencing.internal.fence.CleanupSql;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;

@@ -2,8 +2,13 @@ package io.reactivelock.fencing.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.call.GuardTransaction;
+import io.reactivelock.fencing.internal.call.Isolation;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.fence.CleanupSql;
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.function.Function;

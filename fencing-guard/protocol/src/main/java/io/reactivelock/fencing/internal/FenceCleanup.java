@@ -1,6 +1,8 @@
 package io.reactivelock.fencing.internal;
 
+import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.cleanup.CleanupRules;
+import io.reactivelock.fencing.internal.fence.CleanupSql;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;

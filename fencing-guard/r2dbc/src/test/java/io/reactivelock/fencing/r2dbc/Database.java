@@ -11,7 +11,7 @@ import io.r2dbc.spi.ConnectionFactoryOptions;
 import io.r2dbc.spi.Option;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.PostgresFence;
 import io.reactivelock.testservers.PostgresServer;
 import java.time.Duration;
 import java.util.List;

@@ -11,7 +11,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -142,7 +142,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
     @ParameterizedTest
     @ValueSource(strings = {"'', 50", "'order:7', 3"})
     void aHugeTokenDoesNotLockOutNewResources(String lower) { // E19
-        await(guard.advance("order:7", token(PostgresFence.MAX_TOKEN)));
+        await(guard.advance("order:7", token(FenceLimits.MAX_TOKEN)));
         database.execute(
                 "UPDATE fencing_guard SET advanced_at = now() - interval '1 year' WHERE resource <> 'order:2'");
         await(guard.advance("order:2", token(40)));
@@ -155,7 +155,7 @@ public abstract class FenceRowsContract extends GuardContract<Database> {
         // After a manual deletion of the huge token, the owner can lower the floor again.
         if (lower.startsWith("''")) {
             database.execute("DELETE FROM fencing_guard WHERE resource = 'order:7'");
-            assertStale(guard.advance("order:4", token(42)), PostgresFence.MAX_TOKEN);
+            assertStale(guard.advance("order:4", token(42)), FenceLimits.MAX_TOKEN);
         }
         database.execute("SELECT fencing_guard_lower(" + lower + ")");
         await(guard.advance("order:7", token(51)));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.PostgresFence;
 import io.reactivelock.testservers.PostgresExtension;
 import io.reactivelock.testservers.PostgresServer;
 import java.sql.Connection;

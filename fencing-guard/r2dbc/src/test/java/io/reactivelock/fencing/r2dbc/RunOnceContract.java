@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
@@ -94,7 +94,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
 
     @Test
     void rollsBackAResultAboveTheLimit() { // T9
-        String large = "x".repeat(PostgresFence.MAX_RESULT + 1);
+        String large = "x".repeat(FenceLimits.MAX_RESULT + 1);
         String longest = "x".repeat(65_535);
         OnceSubject roomy = once.maxResult(longest.length());
 
@@ -105,7 +105,7 @@ public abstract class RunOnceContract<D extends GuardDatabase> extends GuardCont
         assertThat(written()).isZero();
 
         assertThat(await(once.remember("large", it -> Mono.just(large.substring(1)))))
-                .hasSize(PostgresFence.MAX_RESULT);
+                .hasSize(FenceLimits.MAX_RESULT);
         await(roomy.remember("longest", it -> insert(it).thenReturn(longest)));
         assertThat(await(once.remember("longest", this::work))).isEqualTo(longest);
         assertThat(written()).isOne();

@@ -10,7 +10,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.PostgresFence;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.List;

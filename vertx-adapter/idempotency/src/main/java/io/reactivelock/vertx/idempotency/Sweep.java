@@ -1,6 +1,6 @@
 package io.reactivelock.vertx.idempotency;
 
-import io.reactivelock.fencing.internal.SqlOnce;
+import io.reactivelock.fencing.internal.once.SqlOnce;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import io.reactivelock.pgguard.internal.Futures;
 import io.vertx.core.Future;

@@ -1,7 +1,7 @@
 package io.reactivelock.vertx.idempotency;
 
-import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.SqlOnce;
+import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.once.SqlOnce;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;

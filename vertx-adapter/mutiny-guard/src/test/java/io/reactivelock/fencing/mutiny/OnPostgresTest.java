@@ -4,7 +4,7 @@ import static io.reactivelock.fencing.mutiny.Shop.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors;
+import io.reactivelock.fencing.internal.session.FenceErrors;
 import io.reactivelock.pgguard.internal.ClientPool;
 import io.reactivelock.testservers.PostgresExtension;
 import io.smallrye.mutiny.Uni;

@@ -5,7 +5,7 @@ import static io.reactivelock.Waiting.waitUntil;
 import static io.reactivelock.fencing.mutiny.Shop.await;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.postgresql.PostgresFence;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;

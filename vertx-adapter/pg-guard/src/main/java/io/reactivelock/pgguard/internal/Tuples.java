@@ -1,7 +1,7 @@
 package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.Update;
+import io.reactivelock.fencing.internal.fence.Update;
 import io.vertx.sqlclient.Tuple;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,6 +10,6 @@ class FenceNativeImageTest {
     @Test
     @DisplayName("a native image keeps the SQL")
     void nativeImageHintsListEverySqlFile() throws IOException, URISyntaxException {
-        NativeImageHints.nameAllResources(FenceSql.class, "fencing-guard-postgresql");
+        NativeImageHints.nameAllResources(PostgresSchema.class, "fencing-guard-postgresql");
     }
 }

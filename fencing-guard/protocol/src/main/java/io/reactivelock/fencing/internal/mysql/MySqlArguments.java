@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.shared.internal.Checks;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -60,9 +60,9 @@ final class MySqlArguments {
     }
 
     static void requireToken(String description, long value) {
-        if (value < 1 || value > PostgresFence.MAX_TOKEN) {
+        if (value < 1 || value > FenceLimits.MAX_TOKEN) {
             throw new IllegalArgumentException(
-                    description + " must be 1 to " + PostgresFence.MAX_TOKEN + ", but was " + value);
+                    description + " must be 1 to " + FenceLimits.MAX_TOKEN + ", but was " + value);
         }
     }
 

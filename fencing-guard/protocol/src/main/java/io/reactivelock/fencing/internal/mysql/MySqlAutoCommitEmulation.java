@@ -1,8 +1,8 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.MonitoredSession;
-import io.reactivelock.fencing.internal.TransactionFence.AfterStatement;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.fence.TransactionFence.AfterStatement;
 import io.reactivelock.fencing.internal.mysql.MySqlLeaseChecker.OpenTransaction;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;

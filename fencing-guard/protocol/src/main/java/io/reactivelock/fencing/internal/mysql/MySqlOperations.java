@@ -3,16 +3,16 @@ package io.reactivelock.fencing.internal.mysql;
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.MonitoredSession;
-import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.call.GuardTransaction;
+import io.reactivelock.fencing.internal.call.Isolation;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
+import io.reactivelock.fencing.internal.fence.OperationLimits;
+import io.reactivelock.fencing.internal.fence.Operations;
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
-import io.reactivelock.fencing.postgresql.internal.OperationLimits;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -160,7 +160,7 @@ record MySqlOperations(CallRunner<?> runner, MySqlDialect dialect) implements Op
 
     @Override
     public int defaultMaxResult() {
-        return PostgresFence.MAX_RESULT;
+        return FenceLimits.MAX_RESULT;
     }
 
     /** Deletes up to {@code most} old IDs of a consumer, or of all consumers for null, and emits their number. */

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.mysql.internal.MySqlSchema;
 import java.util.List;

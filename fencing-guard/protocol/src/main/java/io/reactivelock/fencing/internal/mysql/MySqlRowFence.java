@@ -5,8 +5,8 @@ import static io.reactivelock.fencing.internal.mysql.MySqlArguments.holder;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.postgresql.RowFence;
-import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;

@@ -1,8 +1,8 @@
 package io.reactivelock.fencing.internal.mysql;
 
-import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;

@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal.mysql;
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.shared.internal.FailureReason;

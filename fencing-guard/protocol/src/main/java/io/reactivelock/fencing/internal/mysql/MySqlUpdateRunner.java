@@ -1,14 +1,14 @@
 package io.reactivelock.fencing.internal.mysql;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.MonitoredSession;
-import io.reactivelock.fencing.internal.Update;
+import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.call.GuardTransaction;
+import io.reactivelock.fencing.internal.call.Isolation;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.fence.Update;
+import io.reactivelock.fencing.internal.session.FenceCall;
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.fencing.postgresql.internal.FenceCall;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
 import io.reactivelock.shared.internal.TextCache;
 import java.io.EOFException;
 import java.util.function.BiFunction;

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.call.Isolation;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession;

@@ -1,9 +1,8 @@
 package io.reactivelock.fencing.internal.postgresql;
 
 import io.reactivelock.FencingToken;
-import io.reactivelock.fencing.internal.Due;
-import io.reactivelock.fencing.postgresql.internal.FenceArguments;
-import io.reactivelock.fencing.postgresql.internal.FenceCall;
+import io.reactivelock.fencing.internal.fence.Due;
+import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.shared.internal.KnownTokens;
 import java.util.List;
 import java.util.SortedMap;

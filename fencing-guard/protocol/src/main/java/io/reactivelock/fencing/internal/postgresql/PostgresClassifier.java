@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal.postgresql;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.StatementText;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.fencing.postgresql.internal.Lexemes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Pattern;

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.fencing.internal.CleanupSql;
+import io.reactivelock.fencing.internal.fence.CleanupSql;
 
 /** Builds the statements of a cleanup. Their arguments are literals, so a pooler needs no prepared statements. */
 record PostgresCleanupSql(PostgresDialect dialect) implements CleanupSql {

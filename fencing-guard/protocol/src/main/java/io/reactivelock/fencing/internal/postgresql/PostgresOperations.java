@@ -1,18 +1,16 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.fencing.internal.CallRunner;
-import io.reactivelock.fencing.internal.GuardTransaction;
-import io.reactivelock.fencing.internal.Isolation;
-import io.reactivelock.fencing.internal.MonitoredSession;
-import io.reactivelock.fencing.internal.Operations;
+import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.call.GuardTransaction;
+import io.reactivelock.fencing.internal.call.Isolation;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
+import io.reactivelock.fencing.internal.fence.OperationLimits;
+import io.reactivelock.fencing.internal.fence.Operations;
+import io.reactivelock.fencing.internal.session.FenceCall;
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.Sql;
-import io.reactivelock.fencing.postgresql.internal.FenceCall;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
-import io.reactivelock.fencing.postgresql.internal.OperationCalls;
-import io.reactivelock.fencing.postgresql.internal.OperationLimits;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
@@ -70,7 +68,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
         }
 
         private Mono<Start> started(Mono<Reply> call) {
-            FenceErrors errors = dialect.errors;
+            PostgresErrors errors = dialect.errors;
             return call.map(reply -> new Start(reply.isTrue(), (String) reply.value(1)))
                     .onErrorMap(e -> errors.own(description(), Stage.OPEN, errors.ofOperation(description(), e)));
         }
@@ -106,7 +104,7 @@ record PostgresOperations(CallRunner<?> runner, PostgresDialect dialect) impleme
 
     @Override
     public int defaultMaxResult() {
-        return PostgresFence.MAX_RESULT;
+        return FenceLimits.MAX_RESULT;
     }
 
     /** Deletes up to {@code most} old operations, and emits their number. A null consumer means all consumers. */

@@ -1,10 +1,10 @@
 package io.reactivelock.fencing.internal.postgresql;
 
-import io.reactivelock.fencing.internal.MonitoredSession;
-import io.reactivelock.fencing.internal.SqlPool;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.call.SqlPool;
+import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.internal.session.Sql;
 import io.reactivelock.fencing.internal.session.SqlSession.Binding;
-import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import java.util.Set;
 import reactor.util.Loggers;
 

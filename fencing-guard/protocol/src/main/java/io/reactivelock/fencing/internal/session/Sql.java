@@ -1,6 +1,5 @@
 package io.reactivelock.fencing.internal.session;
 
-import io.reactivelock.fencing.postgresql.internal.FenceCall;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

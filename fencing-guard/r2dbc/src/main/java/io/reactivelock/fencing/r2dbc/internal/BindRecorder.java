@@ -7,7 +7,7 @@ import io.r2dbc.spi.Clob;
 import io.r2dbc.spi.Parameter;
 import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Statement;
-import io.reactivelock.fencing.internal.Update;
+import io.reactivelock.fencing.internal.fence.Update;
 import java.io.Closeable;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.sql.internal.ReplyTimeouts;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;

@@ -2,8 +2,8 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.fencing.internal.ApplicationTransaction;
-import io.reactivelock.fencing.internal.OptionalSteps;
+import io.reactivelock.fencing.internal.application.ApplicationTransaction;
+import io.reactivelock.fencing.internal.call.OptionalSteps;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import java.util.TreeMap;

@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
-import io.reactivelock.fencing.internal.OptionalSteps;
+import io.reactivelock.fencing.internal.call.OptionalSteps;
 import java.util.function.Function;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;

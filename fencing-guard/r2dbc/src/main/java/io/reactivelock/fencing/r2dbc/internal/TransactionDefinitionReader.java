@@ -2,8 +2,8 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.IsolationLevel;
 import io.r2dbc.spi.TransactionDefinition;
-import io.reactivelock.fencing.internal.BeginOptions;
-import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.call.Isolation;
+import io.reactivelock.fencing.internal.fence.BeginOptions;
 import java.time.Duration;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

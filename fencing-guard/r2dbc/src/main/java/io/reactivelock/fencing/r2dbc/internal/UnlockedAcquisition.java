@@ -1,7 +1,7 @@
 package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
-import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import io.reactivelock.sql.internal.drivers.R2dbcDrivers;
 import java.util.function.Supplier;

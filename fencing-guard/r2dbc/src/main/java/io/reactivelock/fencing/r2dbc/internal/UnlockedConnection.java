@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcNonTransientResourceException;
-import io.reactivelock.fencing.internal.CallRunner;
+import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcTransientResourceException;
-import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.mysql.MySqlWaits;
 import io.reactivelock.sql.internal.MySqlFailure;
 import java.util.Collection;

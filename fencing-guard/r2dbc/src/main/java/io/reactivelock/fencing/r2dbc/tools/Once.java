@@ -5,8 +5,8 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.SqlOnce;
-import io.reactivelock.fencing.postgresql.internal.PostgresFence;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
+import io.reactivelock.fencing.internal.once.SqlOnce;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.time.Duration;
 import java.util.function.Function;
@@ -72,7 +72,7 @@ public final class Once {
 
     /**
      * Sets the length of the longest result that {@code remember} stores. The default is
-     * {@link PostgresFence#MAX_RESULT}. A longer result signals {@link IllegalArgumentException}, and a result that its
+     * {@link FenceLimits#MAX_RESULT}. A longer result signals {@link IllegalArgumentException}, and a result that its
      * column cannot hold fails the call too. On MySQL, the column holds 65,535 bytes of UTF-8 unless you change its
      * type to MEDIUMTEXT.
      *

@@ -1,8 +1,8 @@
 package io.reactivelock.fencing.r2dbc.tools;
 
 import io.r2dbc.spi.Connection;
-import io.reactivelock.fencing.internal.FencedLeases;
-import io.reactivelock.fencing.internal.MonitoredSession;
+import io.reactivelock.fencing.internal.call.MonitoredSession;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.internal.session.Sql;
 import java.util.Collection;
 import java.util.regex.Pattern;

@@ -7,7 +7,7 @@ import io.r2dbc.spi.Statement;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.call.GuardTransaction;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BiFunction;

@@ -3,7 +3,8 @@ package io.reactivelock.fencing.r2dbc.tools;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.FencedLeases;
+import io.reactivelock.fencing.internal.dialects.Dialects;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import java.util.Collection;
 import java.util.List;
@@ -16,7 +17,7 @@ import reactor.core.publisher.Mono;
  */
 interface ToolDialect {
     static ToolDialect of(ConnectionFactory pool, FencingGuardOptions options) {
-        FencedLeases<Connection> leases = FencedLeases.of(R2dbcPool.runner(pool, options));
+        FencedLeases<Connection> leases = Dialects.leases(R2dbcPool.runner(pool, options));
         return R2dbcPool.isMySql(pool) ? new MySqlToolDialect(leases) : new PostgresToolDialect(leases);
     }
 

@@ -4,7 +4,7 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.internal.GuardTransaction;
+import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.function.BiFunction;

@@ -8,8 +8,8 @@ import io.r2dbc.spi.Result;
 import io.r2dbc.spi.Row;
 import io.r2dbc.spi.RowMetadata;
 import io.reactivelock.fencing.internal.mysql.MySqlErrors;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors;
-import io.reactivelock.fencing.postgresql.internal.FenceErrors.Stage;
+import io.reactivelock.fencing.internal.postgresql.PostgresErrors;
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.spring.UnfencedWriteException;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -30,7 +30,7 @@ import reactor.core.publisher.Mono;
  * exception translator that could be extended instead.
  */
 final class DatabaseClientPostProcessor implements BeanPostProcessor {
-    private static final FenceErrors ERRORS = new FenceErrors(DatabaseClientPostProcessor::sqlState);
+    private static final PostgresErrors ERRORS = new PostgresErrors(DatabaseClientPostProcessor::sqlState);
 
     @Override
     public Object postProcessAfterInitialization(Object bean, String beanName) {

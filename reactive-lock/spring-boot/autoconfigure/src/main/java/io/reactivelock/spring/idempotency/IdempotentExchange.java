@@ -3,7 +3,7 @@ package io.reactivelock.spring.idempotency;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcDataIntegrityViolationException;
 import io.reactivelock.Lease;
-import io.reactivelock.fencing.internal.RestartableTransaction;
+import io.reactivelock.fencing.internal.once.RestartableTransaction;
 import io.reactivelock.idempotency.internal.Attempt;
 import io.reactivelock.idempotency.internal.Intake;
 import io.reactivelock.idempotency.internal.Problem;

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.idempotency;
 
 import io.r2dbc.spi.Statement;
-import io.reactivelock.fencing.internal.Isolation;
+import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.idempotency.internal.Problem;
 import java.util.HashSet;

@@ -1,0 +1,127 @@
+package io.reactivelock.fencing.internal.call;
+
+import io.reactivelock.fencing.internal.liveness.SessionInspector;
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.text.UserStatement;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+
+/**
+ * The parts of the protocol that differ between PostgreSQL and MySQL: error codes, transaction control and the
+ * classification of SQL. A dialect knows no driver. {@link SqlPool#dialect} creates it, and all calls of a
+ * {@link CallRunner} share it, so it must be thread-safe. A {@code description} names the operation in error messages.
+ */
+public interface Dialect {
+    /** Translates a failure to get a connection. */
+    Throwable ofConnecting(String description, Throwable error);
+
+    /** Translates the error of the guard's own statement. Every database error becomes a guard exception. */
+    Throwable translateGuardError(String description, Stage stage, Throwable error);
+
+    /** Translates the error of a user's statement, if it concerns the fence, the transaction or the connection. */
+    Throwable translateUserError(String description, Stage stage, Throwable error);
+
+    /** Returns whether a connection must be closed after an error, so that no later borrower gets it. */
+    boolean endsConnection(Throwable error);
+
+    /** Returns whether the connection or a reply was lost. */
+    boolean isLost(Throwable error);
+
+    /**
+     * Runs a call on a borrowed connection in auto-commit, which MySQL's dialect turns on if necessary. It fails if the
+     * driver reports a foreign transaction; for an unknown state, also use {@link #unlessInTransaction}.
+     */
+    <T> Mono<T> inAutoCommit(MonitoredSession<?> monitored, String description, Supplier<Mono<T>> call);
+
+    /**
+     * Asks the server to stop the running statement of a borrowed connection. It may send nothing, as during a commit.
+     * On MySQL it always makes the connection unusable. (T4, G12)
+     *
+     * @param isLast whether the connection closes next
+     */
+    Mono<Void> interrupt(MonitoredSession<?> monitored, boolean isLast);
+
+    /** Returns the query with which dead-connection detection finds out whether a session is active. */
+    SessionInspector inspector();
+
+    /** Returns whether an error reports a transaction that the guard did not begin. PostgreSQL has no such error. */
+    boolean isForeignTransaction(Throwable error);
+
+    /**
+     * Runs statements, and fails if the server reports an open transaction, which must never commit. PostgreSQL sends
+     * them even then, and closing the connection rolls them back. It serves drivers that do not track the transaction
+     * status.
+     */
+    <T> Mono<T> unlessInTransaction(MonitoredSession<?> monitored, String description, Mono<T> statements);
+
+    /**
+     * Returns the plan of a transaction without a fence. If the work has already started, its begin rolls back first.
+     */
+    GuardTransaction.Plan unfenced(String description, Isolation level);
+
+    /** Queries the session's default isolation level. */
+    Mono<Isolation> isolation(MonitoredSession<?> monitored);
+
+    /** Returns whether a transaction can get its snapshot with a statement. */
+    boolean mayTakeSnapshot(UserStatement statement);
+
+    /**
+     * Emits whether the open transaction reads from one snapshot until its end, or nothing if it has failed.
+     *
+     * @param isRepeatableRead the application's choice for this one transaction, if it has made one
+     */
+    Mono<Boolean> keepsSnapshot(MonitoredSession<?> monitored, @Nullable Boolean isRepeatableRead);
+
+    /** Returns whether a user's SQL string obviously ends the open transaction. */
+    boolean endsTransaction(String sql);
+
+    /** Classifies an application's SQL string, and adds its effects to those of the earlier strings of its batch. */
+    UserStatement read(UserStatement earlier, String sql);
+
+    /**
+     * Replaces MySQL's {@code ROW_COUNT()} with {@code rows}. Returns null if the SQL needs a count that cannot be
+     * restored.
+     */
+    @Nullable
+    String withRowCount(String sql, long rows);
+
+    /** Emits the quoted schema in which a session finds the guard, or nothing if it finds none. */
+    Mono<String> locate(MonitoredSession<?> monitored);
+
+    /**
+     * Finds out which routines are installed, for an entry check that no {@link #locate} of this dialect has preceded.
+     * A dialect that can retry after a missing routine need not query.
+     */
+    default Mono<Void> learnVersion(MonitoredSession<?> monitored) {
+        return Mono.empty();
+    }
+
+    /** Qualifies the guard's table and routine names in a statement with a schema. */
+    String qualified(String sql, String schema);
+
+    /** Returns the statement to send, with its values inlined if it {@link Sql#needsLiterals}. */
+    default Sql forDriver(Sql statement) {
+        return statement;
+    }
+
+    /** Returns whether a driver's error means that the session has not found one of the guard's tables or routines. */
+    boolean lacksGuard(Throwable error);
+
+    /** Sees each reply to the guard's statements, in order to report the sessions that they have terminated. */
+    default void onReply(Reply reply) {}
+
+    /**
+     * Rolls back, and restores the session's settings. After a cancellation, MySQL discards the connection instead of
+     * restoring it.
+     */
+    Mono<Void> rollBack(MonitoredSession<?> monitored);
+
+    /**
+     * Signals the error of a call, and marks its connection unusable if it no longer leads to the primary. The guard's
+     * read-only error is then transient. (E18)
+     */
+    <T> Mono<T> failed(MonitoredSession<?> monitored, Throwable error);
+}

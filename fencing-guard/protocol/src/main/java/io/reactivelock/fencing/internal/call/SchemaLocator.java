@@ -1,0 +1,101 @@
+package io.reactivelock.fencing.internal.call;
+
+import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
+import io.reactivelock.fencing.internal.session.SqlSession;
+import io.reactivelock.shared.internal.FailureReason;
+import java.util.Collections;
+import java.util.Set;
+import java.util.WeakHashMap;
+import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Mono;
+import reactor.util.Logger;
+import reactor.util.Loggers;
+
+/**
+ * Finds and caches the schema with the guard's tables for the sessions of one pool. An application can switch a
+ * session's schema, and the guard's statements must still reach the same fences. {@link CallRunner} and
+ * {@code ApplicationTransaction} use it. Thread-safe.
+ *
+ * <p>The schema is recorded for each physical connection, because a routing pool can lead to several guards. If two
+ * sessions report different schemas, the pool is ambiguous, and each checkout needs its own query.
+ */
+public final class SchemaLocator {
+    private static final Logger LOG = Loggers.getLogger(SchemaLocator.class);
+
+    /** The sessions that use the pool's schema. The set is weak, because a pool closes connections without notice. */
+    private final Set<Object> sessions = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    private volatile @Nullable String schema;
+    private volatile boolean isAmbiguous;
+
+    /** Returns the quoted schema of the pool, or null if no session has seen one, or if there are several. */
+    @Nullable
+    String ofPool() {
+        return schema;
+    }
+
+    public boolean isAmbiguous() {
+        return isAmbiguous;
+    }
+
+    /** Returns the quoted schema for a session, or null if that session must be asked. */
+    @Nullable
+    String of(SqlSession<?> session) {
+        String known = schema;
+        return known != null && sessions.contains(session.identity()) ? known : null;
+    }
+
+    /**
+     * Records the schema in which a session finds the guard, or to which it has been directed. A second schema logs a
+     * warning, and makes the pool ambiguous for good.
+     */
+    synchronized void record(SqlSession<?> session, String found) {
+        if (schema != null && !schema.equals(found)) {
+            LOG.warn(
+                    "The connections of one pool see different fencing guards, in {} and {}. Holders exclude each other"
+                            + " only if they use the same one. Unless that is intended, drop one of the two",
+                    schema,
+                    found);
+            isAmbiguous = true;
+        }
+        schema = isAmbiguous ? null : found;
+        sessions.add(session.identity());
+    }
+
+    /**
+     * Finds the schema for an application's connection, and qualifies the guard's later statements with it. A session
+     * that may have switched its schema, or whose transaction is aborted, uses the pool's schema, which may take a
+     * second connection to find. If no schema is found, the names stay unqualified. Returns {@code Mono.empty()} if no
+     * query is needed.
+     */
+    public Mono<Void> locate(
+            CallRunner<?> runner, MonitoredSession<?> monitored, SessionState state, String description) {
+        Dialect dialect = runner.dialect();
+        String known = state.schema() != null ? state.schema() : of(monitored.session());
+        if (known != null) {
+            use(known, monitored, state);
+            // R2DBC guards of one factory share this object, so this guard's dialect may not know the schema yet.
+            Mono<Void> query = dialect.learnVersion(monitored);
+            return OptionalSteps.isNothing(query)
+                    ? query
+                    : query.onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e));
+        }
+        Mono<String> ofSession =
+                dialect.locate(monitored).onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e));
+        Mono<String> cached = Mono.justOrEmpty(schema);
+        Mono<String> ofPool = cached.switchIfEmpty(runner.locate(description));
+        return (state.mayHaveLeftSchema() ? ofPool.switchIfEmpty(ofSession) : ofSession.switchIfEmpty(cached))
+                .doOnNext(found -> record(monitored.session(), found))
+                // An aborted transaction rejects every query, but must still be able to roll back or to recover.
+                .onErrorResume(
+                        error -> FailureReason.TRANSACTION_ABORTED.isOf(error) && !isAmbiguous,
+                        aborted -> ofPool.switchIfEmpty(Mono.error(aborted)))
+                .doOnNext(found -> use(found, monitored, state))
+                .then();
+    }
+
+    private static void use(String schema, MonitoredSession<?> monitored, SessionState state) {
+        state.foundSchema(schema);
+        monitored.qualifyWith(schema);
+    }
+}

@@ -1,0 +1,112 @@
+package io.reactivelock.fencing.internal.fence;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.session.FenceCall;
+import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.session.SqlSession;
+import io.reactivelock.sql.internal.ReplyTimeouts;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import reactor.core.Disposable;
+import reactor.core.publisher.Flux;
+import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
+
+/**
+ * Derives a guarded transaction's idle timeout from its lease, and delays that timeout for a healthy holder. The
+ * dialects create one for a check or a write. Only PostgreSQL sends its statements, which start on the parallel
+ * scheduler. (E13)
+ *
+ * <p>A paused holder keeps the fence's row locked, so the server must terminate its idle session. A healthy holder that
+ * waits for another service is just as idle. It therefore sends a small statement from time to time, but only while its
+ * lease is valid, and for at most the {@code idleInTransactionTimeout}.
+ *
+ * @param silence the idle timeout and the keep-alive schedule, or null if the guard knows no lease
+ * @param remaining the time that the lease has left
+ */
+public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> remaining) {
+    private static final KeepAlive NONE = new KeepAlive(null, () -> Duration.ZERO);
+
+    /**
+     * Returns the timer for {@link #start}, which the transactions of a guard share. Its length is below the shortest
+     * interval of keep-alives, and most transactions end within it.
+     */
+    public static ReplyTimeouts newTimer() {
+        return new ReplyTimeouts(Duration.ofMillis(250));
+    }
+
+    /**
+     * Returns the keep-alive for the lease that expires first among those of the tokens. If none of their leases is
+     * known, the result sends nothing and keeps the configured idle timeout.
+     */
+    public static KeepAlive of(ContextView context, Collection<FencingToken> tokens, FencingGuardOptions options) {
+        Supplier<Duration> first = null;
+        for (FencingToken token : tokens) {
+            Supplier<Duration> lease =
+                    leaseOf(context, token).map(KeepAlive::remainingOf).orElse(null);
+            if (lease != null && (first == null || lease.get().compareTo(first.get()) < 0)) {
+                first = lease;
+            }
+        }
+        return first == null ? NONE : new KeepAlive(HolderSilence.of(first.get(), options), first);
+    }
+
+    /** Finds the lease of a token in a Context. A token for any resource can only belong to the innermost one. */
+    public static Optional<Lease> leaseOf(ContextView context, FencingToken token) {
+        String lock = token.lock();
+        return (lock == null ? Lease.current(context) : Lease.current(context, lock))
+                .filter(lease -> lease.token().holder().equals(token.holder()));
+    }
+
+    /** References the lease weakly, so that an abandoned one is collected and stops renewing. (C9) */
+    private static Supplier<Duration> remainingOf(Lease lease) {
+        WeakReference<Lease> reference = new WeakReference<>(lease);
+        return () -> reference.get() instanceof Lease held ? held.remaining() : Duration.ZERO;
+    }
+
+    /** Returns a check with the idle timeout that the lease allows. */
+    public FenceCall limited(FenceCall check) {
+        return silence == null ? check : silence.in(check);
+    }
+
+    /**
+     * Returns how long an idle holder may block its successor. That is the lease time that remained at {@link #of},
+     * raised to at least a second and then capped at the configured idle timeout. Without a known lease, it is that
+     * timeout.
+     */
+    public Duration limit(FencingGuardOptions options) {
+        return silence == null ? options.idleInTransactionTimeout() : silence.limit();
+    }
+
+    /**
+     * Sends keep-alives while the lease is valid and the transaction is open, up to the number that the schedule
+     * allows, which can be zero. They have no reply timeout, because they queue behind the work's statements, and
+     * {@code cache()} lets one that is in flight finish after disposal.
+     *
+     * @param isOpen tells from a reply to {@code sql} whether the transaction is still open
+     */
+    public Disposable start(ReplyTimeouts timer, SqlSession<?> session, String sql, Predicate<Reply> isOpen) {
+        HolderSilence allowed = silence;
+        if (allowed == null || allowed.signs() == 0) {
+            return () -> {};
+        }
+        Mono<Reply> request = session.whileInTransaction(Sql.of(sql));
+        return timer.startLater(() -> Flux.interval(allowed.interval().minus(timer.length()), allowed.interval())
+                .take(allowed.signs())
+                .onBackpressureDrop()
+                .takeWhile(tick -> !remaining.get().isZero())
+                .concatMap(tick -> request.filter(isOpen).hasElement().cache())
+                .takeWhile(Boolean::booleanValue)
+                // the connection is closed or its transaction has failed, and its user gets that error
+                .onErrorComplete()
+                .subscribe());
+    }
+}

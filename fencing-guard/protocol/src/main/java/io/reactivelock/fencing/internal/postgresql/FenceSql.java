@@ -1,0 +1,208 @@
+package io.reactivelock.fencing.internal.postgresql;
+
+import static io.reactivelock.fencing.internal.postgresql.FenceFunction.limitLockWaits;
+import static io.reactivelock.fencing.internal.postgresql.FenceFunction.parameter;
+
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.postgresql.RowFence;
+
+/** The SQL that the guard sends to PostgreSQL, independent of the driver. */
+final class FenceSql {
+    /*
+     * Every argument of a function has a cast and every operator names its schema. Otherwise another user's overload in
+     * a schema of the search_path could match better and be called.
+     */
+
+    /**
+     * Fails like a normal call if a table or function is missing. Takes table names and signatures. They are
+     * parameters because a prepared statement would not resolve constants again.
+     */
+    static final String VERIFY = "SELECT"
+            + " (SELECT pg_catalog.count(found::pg_catalog.regclass)"
+            + " FROM pg_catalog.unnest(" + parameter(1, "text[]") + ") AS found),"
+            + " (SELECT pg_catalog.count(found::pg_catalog.regprocedure)"
+            + " FROM pg_catalog.unnest(" + parameter(2, "text[]") + ") AS found)";
+
+    /** Parameters: resource, token, holder, lock timeout in milliseconds. */
+    static final String ADVANCE = "SELECT " + advance();
+
+    /** Like {@link #ADVANCE}, with the result of {@link #ADVANCE_SOME}. */
+    static final String ADVANCE_ONE = "SELECT pg_catalog.count(*) FROM " + advance();
+
+    /**
+     * Like {@link #ADVANCE}, with arrays. Stops at the first resource that is locked, is entered or rejects its token,
+     * and returns the number of advanced resources. The first row sets the lock timeout, for waits on concurrent first
+     * advances.
+     */
+    static final String ADVANCE_SOME = "WITH RECURSIVE step (place, passed) AS (SELECT 0, "
+            + limitLockWaits(parameter(4, "int4::pg_catalog.text"))
+            + " UNION ALL SELECT place OPERATOR(pg_catalog.+) 1, "
+            + FenceFunction.TRY_ADVANCE_2.on(next(1, "text[]"), next(2, "int8[]"), next(3, "text[]"))
+            + " FROM step WHERE passed AND place OPERATOR(pg_catalog.<) pg_catalog.cardinality("
+            + parameter(1, "text[]") + ")) SELECT pg_catalog.max(place)::pg_catalog.int8 FROM step WHERE passed";
+
+    /**
+     * An always-true condition that lets the server probe the client's host during this transaction.
+     */
+    private static final String PROBING = " WHERE CASE WHEN"
+            + " pg_catalog.current_setting('tcp_keepalives_idle')::pg_catalog.int4 OPERATOR(pg_catalog.>) 30"
+            + " THEN pg_catalog.set_config('tcp_keepalives_idle', '30', true) IS NOT NULL"
+            + " AND pg_catalog.set_config('tcp_keepalives_interval', '10', true) IS NOT NULL ELSE true END";
+
+    /** Parameters: resource, token, holder, lock timeout and idle timeout in milliseconds. */
+    static final String CHECK = FenceFunction.CHECK.call() + PROBING;
+
+    /** Like {@link #CHECK}, but requires the exact token. */
+    static final String LOCK = FenceFunction.LOCK_PREPARED.call();
+
+    /** Follows a statement that wrote nothing. Parameters: resource, token, holder. */
+    static final String CONFIRM = FenceFunction.CONFIRM.call();
+
+    /** Like {@link #CHECK}, with the operation after the holder. */
+    static final String CHECK_ONCE = FenceFunction.CHECK_ONCE.call();
+
+    /** Parameters: resource, operation, lock timeout in milliseconds. */
+    static final String ONCE = "SELECT * FROM "
+            + FenceFunction.ONCE.on(
+                    parameter(1, "text"), parameter(2, "text"), "NULL::pg_catalog.int8", parameter(3, "int4"));
+
+    /** Parameters: resource, operation, result. */
+    static final String REMEMBER = FenceFunction.REMEMBER.call();
+
+    /** Parameters: age in seconds, maximum number of rows. */
+    static final String FORGET = "SELECT "
+            + FenceFunction.FORGET.on(
+                    "pg_catalog.make_interval(secs => " + parameter(1, "int8") + ")", parameter(2, "int4"));
+
+    /** Like {@link #CHECK}, with arrays. */
+    static final String CHECK_ALL = FenceFunction.CHECK_ALL.call();
+
+    /**
+     * Commits, but fails unless this transaction has passed a check. A plain COMMIT would silently roll back an aborted
+     * transaction, and would commit an unguarded transaction that the work began. It has no parameters, so both
+     * statements can be sent as one text.
+     */
+    static final String COMMIT = FenceFunction.STILL_PASSED.call() + "; COMMIT";
+
+    /** Fails outside a transaction, where a row lock would end with its statement. Inside one, it blocks no writer. */
+    static final String STILL_OPEN = "LOCK TABLE ONLY fencing_guard IN ACCESS SHARE MODE";
+
+    /** Parameters: table, expression, lock timeout in milliseconds. */
+    static final String ENFORCE = FenceFunction.ENFORCE_3.call();
+
+    /** Parameters: table, lock timeout in milliseconds. */
+    static final String FENCE_ROWS = FenceFunction.FENCE_ROWS.call();
+
+    /** Parameters: table, column, key, resource, token, holder, lock timeout in milliseconds. */
+    static final String ADVANCE_ROWS = FenceFunction.ADVANCE_ROWS.call();
+
+    /** Follows a statement that wrote nothing. Parameters: table, column, key, resource, token, holder. */
+    static final String CONFIRM_ROWS = FenceFunction.CONFIRM_ROWS.call();
+
+    /** Parameters: table, lock timeout in milliseconds. */
+    static final String LIFT = FenceFunction.LIFT_2.call();
+
+    /**
+     * The keep-alive statement. Its result is one row with a boolean that tells whether an open transaction has passed
+     * a check. It cannot fail in a healthy transaction, regardless of the work's settings, because a failure would
+     * abort the work.
+     */
+    static final String KEEP_ALIVE = "SELECT coalesce(pg_catalog.current_setting('fencing_guard.passed', true), '')"
+            + " OPERATOR(pg_catalog.<>) ''";
+
+    private FenceSql() {}
+
+    /**
+     * Combines the fence check and the user's statement. The check is one locking read. The fence row must have exactly
+     * this token and holder, both in the statement's snapshot and, after waiting for the lock, in its latest version.
+     * The text is the same for every call, so the server's plan and the driver's prepared statement are reused.
+     *
+     * @param statement the user's statement; its parameters are followed by resource, token and holder
+     * @param lockTimeoutMillis how long to wait for row locks
+     */
+    static String fenced(WriteStatement statement, long lockTimeoutMillis) {
+        return statement.condition() < 0 ? around(statement, lockTimeoutMillis) : inside(statement, lockTimeoutMillis);
+    }
+
+    /**
+     * Wraps the user's statement in a query that counts its rows. The CASE takes the lock before the statement runs.
+     */
+    private static String around(WriteStatement statement, long lockTimeoutMillis) {
+        return "WITH fencing_guard_work AS (\n" + statement.sql() + "\nRETURNING 1)\n"
+                + "SELECT CASE WHEN " + locked(statement.parameters(), lockTimeoutMillis)
+                + " THEN (SELECT pg_catalog.count(*) FROM fencing_guard_work)"
+                + " ELSE " + FenceFunction.EXPLAIN_REFUSAL.on(fence(statement.parameters())) + " END";
+    }
+
+    /**
+     * Adds the fence as a condition of the user's statement. The condition uses no user column and nothing volatile
+     * outside its sub-select. Every plan therefore evaluates it once, and locks the fence before any user row. After a
+     * concurrent row change, the server evaluates all sub-selects again, even unneeded ones, so the function that
+     * raises the error must stay outside them.
+     */
+    private static String inside(WriteStatement statement, long lockTimeoutMillis) {
+        return condition(
+                statement,
+                "coalesce(" + locked(statement.parameters(), lockTimeoutMillis) + ", "
+                        + FenceFunction.REFUSED.on(fence(statement.parameters())) + ")");
+    }
+
+    /**
+     * Restricts the user's statement to the rows of a key that have exactly this token and holder. A row must match in
+     * the statement's snapshot and, after waiting for its lock, in its latest version. The check reads no other row or
+     * table.
+     */
+    static String fencedRows(WriteStatement statement, RowFence rows) {
+        if (statement.condition() < 0) {
+            throw new IllegalArgumentException(
+                    "sql for a row fence must start with UPDATE or DELETE and use no cursor, but was: "
+                            + FencingGuardException.excerpt(statement.sql()));
+        }
+        int parameters = statement.parameters();
+        return condition(
+                statement,
+                "(" + quoted(rows.column()) + ")::pg_catalog.text OPERATOR(pg_catalog.=) "
+                        + parameter(parameters + 1, "text")
+                        + " AND fence OPERATOR(pg_catalog.=) " + parameter(parameters + 2, "int8")
+                        + " AND fence_holder OPERATOR(pg_catalog.=) " + parameter(parameters + 3, "text"));
+    }
+
+    private static String condition(WriteStatement statement, String fence) {
+        String sql = statement.sql();
+        String condition = sql.substring(statement.condition());
+        return (condition.isEmpty() ? sql + "\nWHERE " : sql.substring(0, statement.condition()) + " ")
+                + fence
+                + (condition.isEmpty() ? "" : " AND (" + condition + "\n)");
+    }
+
+    /**
+     * Returns a sub-select that finds the fence row, sets the lock timeout, and then locks the row. The text is short,
+     * because r2dbc-postgresql tokenizes it for each call. The operator names its schema, so its parameters need no
+     * cast.
+     */
+    private static String locked(int parameters, long lockTimeoutMillis) {
+        return "(SELECT true FROM fencing_guard AS fencing_guard_fence"
+                + " WHERE (resource, token, holder) OPERATOR(pg_catalog.=) ($"
+                + (parameters + 1) + ", $" + (parameters + 2) + ", $" + (parameters + 3) + ")"
+                + " AND " + limitLockWaits("'" + lockTimeoutMillis + "'")
+                + " FOR UPDATE)";
+    }
+
+    private static String advance() {
+        return FenceFunction.ADVANCE_PREPARED.on(
+                parameter(1, "text"), parameter(2, "int8"), parameter(3, "text"), parameter(4, "int4"), "true");
+    }
+
+    private static String quoted(String identifier) {
+        return '"' + identifier.replace("\"", "\"\"") + '"';
+    }
+
+    private static String next(int array, String type) {
+        return "(" + parameter(array, type) + ")[place OPERATOR(pg_catalog.+) 1]";
+    }
+
+    private static String fence(int parameters) {
+        return parameter(parameters + 1, "text") + ", " + parameter(parameters + 2, "int8") + ", "
+                + parameter(parameters + 3, "text");
+    }
+}

@@ -1,0 +1,132 @@
+package io.reactivelock.fencing.internal.postgresql;
+
+import static io.reactivelock.fencing.FencingGuardException.excerpt;
+import static io.reactivelock.fencing.internal.postgresql.FenceFunction.parameter;
+
+import io.reactivelock.FencingToken;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.fence.FenceLimits;
+import io.reactivelock.fencing.internal.fence.FenceReader;
+import io.reactivelock.fencing.internal.session.FenceCall;
+import io.reactivelock.fencing.postgresql.internal.PostgresNames;
+import java.util.List;
+
+/**
+ * The calls behind {@link FencingGuard#fenceOff} and {@link FencingGuard#highestToken}, for drivers. Send them in
+ * auto-commit. {@code fenceOff}, {@code highestToken} and {@code blocker} use no function of the schema, so they need
+ * no upgrade. The methods send nothing, and throw immediately for invalid arguments. Thread-safe.
+ */
+final class OperatorCalls {
+    private static final String OF_RESOURCE = " WHERE resource OPERATOR(pg_catalog.=) " + parameter(1, "text");
+    private static final String UP_TO = parameter(2, "int8");
+    private static final String IF_HIGHER = "CASE WHEN token OPERATOR(pg_catalog.>) " + UP_TO + " THEN ";
+
+    /**
+     * Rewrites a higher fence unchanged. The update count then tells whether the fence exists, even if it was advanced
+     * or deleted during the wait, and the commit waits for a synchronous standby in each case.
+     */
+    private static final String FENCE_OFF = "UPDATE fencing_guard SET token = " + IF_HIGHER + "token ELSE " + UP_TO
+            + " END, holder = " + IF_HIGHER + "holder ELSE '" + FencingGuard.NOBODY + "' END, advanced_at = "
+            + IF_HIGHER + "advanced_at ELSE pg_catalog.now() END" + OF_RESOURCE
+            + " AND " + FenceFunction.limitLockWaits(parameter(3, "int4::pg_catalog.text"));
+
+    /** A standby cannot assign a transaction id, so it fails as it does for a write. */
+    private static final String HIGHEST = "SELECT CASE WHEN pg_catalog.pg_is_in_recovery()"
+            + " THEN pg_catalog.pg_current_xact_id()::pg_catalog.text"
+            + " ELSE coalesce((SELECT pg_catalog.concat(token, '@', holder) FROM fencing_guard" + OF_RESOURCE
+            + "), '') END";
+
+    /** The row's xmax is the transaction that locks it. */
+    private static final String BLOCKER =
+            describeSession("backend_xid", "SELECT xmax FROM fencing_guard" + OF_RESOURCE);
+
+    private OperatorCalls() {}
+
+    /** Describes the session whose column equals the query's result. Every role may read these columns. */
+    private static String describeSession(String column, String query) {
+        return "SELECT coalesce((SELECT"
+                + " pg_catalog.format('pid %s, user %L, application %L', pid, usename, application_name)"
+                + " FROM pg_catalog.pg_stat_activity WHERE " + column + " OPERATOR(pg_catalog.=) (" + query
+                + ") LIMIT 1), '')";
+    }
+
+    /**
+     * Returns the call that terminates an earlier holder's session, if it has locked the fence and has stopped in the
+     * middle of a request or a reply. Only a holder whose lease is valid may send it. The call terminates no session if
+     * the database has the routine {@code fencing_guard_ends_no_session()}.
+     *
+     * @param resource the resource
+     * @param token the token of the valid lease
+     * @return the call, to send in auto-commit; a warning names the terminated session
+     */
+    static FenceCall endStuck(String resource, FencingToken token) {
+        return new FenceCall(
+                "search for a stuck holder", FenceFunction.END_STUCK.call(), 0, List.of(resource, token.value()));
+    }
+
+    /**
+     * Returns the call that rejects all tokens up to a value.
+     *
+     * @param resource the resource to protect
+     * @param upTo the highest token to reject, 1 to {@link FenceLimits#MAX_TOKEN}
+     * @param options the options with the lock timeout
+     * @return the call; its update count is 1, or 0 if the resource has no committed fence
+     *
+     */
+    static FenceCall fenceOff(String resource, long upTo, FencingGuardOptions options) {
+        PostgresNames.requireName("resource", resource);
+        if (upTo < 1 || upTo > FenceLimits.MAX_TOKEN) {
+            throw new IllegalArgumentException("upTo must be 1 to " + FenceLimits.MAX_TOKEN + ", but was " + upTo);
+        }
+        int lockTimeoutMillis = (int) options.lockTimeout().toMillis();
+        return new FenceCall(
+                "fenceOff of resource '" + excerpt(resource) + "' up to token " + upTo,
+                FENCE_OFF,
+                0,
+                List.of(resource, upTo, lockTimeoutMillis));
+    }
+
+    /**
+     * Returns the call that reads a fence. It waits for no row lock, and fails on a standby.
+     *
+     * @param resource the protected resource
+     * @return the call; its result is one row with a text for {@link FenceReader#token}
+     */
+    static FenceCall highestToken(String resource) {
+        PostgresNames.requireName("resource", resource);
+        return new FenceCall("highestToken of resource '" + excerpt(resource) + "'", HIGHEST, 0, List.of(resource));
+    }
+
+    /**
+     * Returns the call that finds the session that locks a fence. Send it after a lock timeout.
+     *
+     * @param resource the protected resource
+     * @return the call; its result is one row with a text for {@link #blocked}
+     */
+    static FenceCall blocker(String resource) {
+        return new FenceCall("search for the blocking session", BLOCKER, 0, List.of(resource));
+    }
+
+    /**
+     * Explains the lock timeout of {@link #fenceOff}.
+     *
+     * @param call the call that timed out
+     * @param blocker the result of {@link #blocker}, or an empty text if the session is unknown
+     * @param timeout the translated lock timeout
+     * @return the guard's exception
+     */
+    static FencingGuardException blocked(FenceCall call, String blocker, Throwable timeout) {
+        Throwable cause = timeout.getCause();
+        // an entered transaction locks no row, and only the server's message names its session and the remedy
+        String remedy = blocker.isEmpty()
+                ? (cause == null ? "" : " (" + cause.getMessage() + ")")
+                : ", or terminate its session (" + blocker + ")";
+        return new FencingGuardException(
+                Kind.TRANSIENT,
+                call.what() + ": a transaction on this resource outlasted the lock timeout; try again" + remedy,
+                cause);
+    }
+}
