@@ -21,6 +21,11 @@
       <artifactId>reactive-lock-core</artifactId>
       <version>${project.version}</version>
     </dependency>
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>fencing-guard-core</artifactId>
+      <version>${project.version}</version>
+    </dependency>
     <!-- only for the blocking job methods of Spring and Quarkus -->
     <dependency>
       <groupId>io.reactivelock</groupId>

@@ -24,8 +24,7 @@ public final class HeldLocks {
     }
 
     /**
-     * {@return the fencing token of each lock by lock name} A guard's {@code advance} and {@code check} accept this
-     * map.
+     * {@return the fencing token of each lock by lock name} A guard's {@code check} accepts this map.
      */
     public Map<String, FencingToken> tokens() {
         return leases.stream().collect(Collectors.toUnmodifiableMap(Lease::name, Lease::token));

@@ -7,12 +7,17 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.fencing.FencingException;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.internal.locking.RolledBackWrites;
 import io.reactivelock.recipes.internal.Notes;
 import io.reactivelock.shared.internal.Standby;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -26,8 +31,8 @@ import reactor.util.retry.Retry;
  * An election of one leader among many instances. The holder of the lock is the leader. Each term is a lease, with a
  * fencing token that no other term has. Thread-safe.
  *
- * <p>The election does not see a guard's replies. Let a rejected write fail the work, so that the next term gets a new
- * token and advances its fence.
+ * <p>With a {@link #guard}, each term advances its fence before the work starts. Let a rejected write fail the work, so
+ * that the next term gets a new token.
  *
  * <pre>{@code
  * LeaderElection election = LeaderElection.create(locks, "pod-3");
@@ -51,12 +56,14 @@ public final class LeaderElection {
 
     private final LockClient locks;
     private final String instance;
+    private final @Nullable FencingGuard guard;
     private final Scheduler timer;
     private final Notes notes;
 
-    private LeaderElection(LockClient locks, String instance) {
+    private LeaderElection(LockClient locks, String instance, @Nullable FencingGuard guard) {
         this.locks = locks;
         this.instance = instance;
+        this.guard = guard;
         this.timer = locks.options().scheduler().orElseGet(Schedulers::parallel);
         this.notes = new Notes(locks, timer);
     }
@@ -72,7 +79,18 @@ public final class LeaderElection {
      */
     public static LeaderElection create(LockClient locks, String instance) {
         Objects.requireNonNull(locks, "locks");
-        return new LeaderElection(locks, Notes.requireInstance(instance));
+        return new LeaderElection(locks, Notes.requireInstance(instance), null);
+    }
+
+    /**
+     * Advances a guard's fence at the start of each term, as {@link FencingGuard#withLock} does. An instance whose
+     * advance fails steps down before its work starts, and campaigns again as after a failure of the lock.
+     *
+     * @param value the guard of the storage that the leader writes to
+     * @return a changed copy
+     */
+    public LeaderElection guard(FencingGuard value) {
+        return new LeaderElection(locks, instance, Objects.requireNonNull(value, "guard"));
     }
 
     /**
@@ -104,7 +122,9 @@ public final class LeaderElection {
     private <T> Flux<T> untilWorkEnds(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        return locks.<T>withLockMany(request.nonReentrant(), term -> withNote(request, term, work))
+        Function<Lease, Flux<T>> inTerm = term -> withNote(request, term, work);
+        LockRequest terms = request.nonReentrant();
+        return (guard == null ? locks.<T>withLockMany(terms, inTerm) : guard.<T>withLockMany(locks, terms, inTerm))
                 .contextWrite(Standby.on(request.name()))
                 .retryWhen(Retry.from(ends -> {
                     Setbacks setbacks = new Setbacks(request);
@@ -180,7 +200,8 @@ public final class LeaderElection {
                 .repeatWhen(written -> written.delayElements(kept.dividedBy(NOTES_PER_LEASE_TIME), timer))
                 .takeUntilOther(term.lost());
         return term.failIfLost()
-                .thenMany(Flux.<T>defer(() -> Flux.from(work.apply(term))))
+                // A write that was rolled back is a failure of the work, and not of the advance.
+                .thenMany(RolledBackWrites.failIfAny(Flux.<T>defer(() -> Flux.from(work.apply(term)))))
                 // A guard can reject the writes of a lost term before the loss is signalled.
                 .onErrorResume(e -> term.failIfLost().then(Mono.error(new WorkFailure(e))))
                 .takeUntilOther(refreshes)
@@ -202,12 +223,14 @@ public final class LeaderElection {
         }
 
         Mono<?> beforeNextCampaign(Throwable end) {
-            if (end instanceof LockBackendException failure) {
-                Duration delay = failure.isTransient() ? locks.options().maxBackOff() : nextAfterRefusal();
+            if (end instanceof LockBackendException || end instanceof FencingException) {
+                boolean isTransient = (end instanceof LockBackendException ofLock && ofLock.isTransient())
+                        || (end instanceof FencingGuardException ofGuard && ofGuard.isTransient());
+                Duration delay = isTransient ? locks.options().maxBackOff() : nextAfterRefusal();
                 failures.warn(
                         "Election '" + request.name() + "': '" + instance + "' cannot campaign and will retry in "
                                 + Texts.duration(delay),
-                        failure);
+                        end);
                 return Mono.delay(delay, timer);
             }
             failures.ended();

@@ -4,7 +4,9 @@ import io.reactivelock.CheckReturnValue;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.shared.internal.JointRelease;
+import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.fencing.internal.locking.GuardedLocking;
+import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.Collection;
@@ -15,7 +17,8 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.stream.Stream;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Subscription;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -28,7 +31,8 @@ import reactor.core.scheduler.Schedulers;
  *
  * <pre>{@code
  * MultiLock.of("account:1", "account:2")
- *         .withLocks(locks, held -> transfer(held.tokens()))
+ *         .guard(guard)
+ *         .withLocks(locks, held -> transfer())
  *         .subscribe();
  * }</pre>
  */
@@ -36,10 +40,12 @@ import reactor.core.scheduler.Schedulers;
 public final class MultiLock {
     private final List<String> names;
     private final LockRequest terms;
+    private final @Nullable FencingGuard guard;
 
-    private MultiLock(List<String> names, LockRequest terms) {
+    private MultiLock(List<String> names, LockRequest terms, @Nullable FencingGuard guard) {
         this.names = names;
         this.terms = terms;
+        this.guard = guard;
     }
 
     /**
@@ -70,7 +76,7 @@ public final class MultiLock {
         }
         LockRequest terms = LockRequest.of(sorted.get(0));
         return new MultiLock(
-                sorted.stream().map(name -> terms.name(name).name()).toList(), terms);
+                sorted.stream().map(name -> terms.name(name).name()).toList(), terms, null);
     }
 
     /**
@@ -80,7 +86,19 @@ public final class MultiLock {
      * @return a changed copy
      */
     public MultiLock terms(LockRequest value) {
-        return new MultiLock(names, Objects.requireNonNull(value, "value"));
+        return new MultiLock(names, Objects.requireNonNull(value, "value"), guard);
+    }
+
+    /**
+     * Advances the fences of all locks together before the work starts, as {@link FencingGuard#withLock} does for one.
+     * If a fence rejects its token, all locks are released and acquired again, with the full wait time. Any other
+     * failure of the advance fails the call before its work.
+     *
+     * @param value the guard of the storage that the work writes to
+     * @return a changed copy
+     */
+    public MultiLock guard(FencingGuard value) {
+        return new MultiLock(names, terms, Objects.requireNonNull(value, "guard"));
     }
 
     /**
@@ -99,61 +117,55 @@ public final class MultiLock {
      */
     public <T> Mono<T> withLocks(LockClient locks, Function<? super HeldLocks, ? extends Mono<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        Scheduler clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
-        return locks.<T>withLock(
-                        terms.name(names.get(0)),
-                        lease -> Mono.deferContextual(context -> withNext(
-                                locks,
-                                List.of(lease),
-                                context.get(Deadline.class),
-                                new ConcurrentSkipListMap<>(),
-                                JointRelease.NONE,
-                                work)))
-                .contextWrite(context -> context.put(Deadline.class, Deadline.after(terms.waitTime(), clock)));
+        Objects.requireNonNull(locks.acquire(terms.name(names.getFirst()))); // rejects unsupported settings now
+        return Mono.defer(() -> GuardedLocking.<T>advancingFirst(
+                        new Call<T>(locks).steps(), held -> work.apply(new HeldLocks(List.copyOf(held))))
+                .singleOrEmpty());
     }
 
-    private <T> Mono<T> withNext(
-            LockClient locks,
-            List<Lease> held,
-            Deadline deadline,
-            NavigableMap<Integer, Subscription> callsByDepth,
-            JointRelease outerReleases,
-            Function<? super HeldLocks, ? extends Mono<? extends T>> work) {
-        JointRelease releases = outerReleases.with(held.getLast());
-        if (held.size() == names.size()) {
-            return Flux.fromIterable(held)
-                    .concatMap(Lease::failIfLost)
-                    .then(Mono.<T>defer(() -> work.apply(new HeldLocks(held))))
-                    .doOnTerminate(releases::start);
+    /** The nested {@code withLock} calls of one subscription, which share one wait time. */
+    private final class Call<T> {
+        private final LockClient locks;
+        private final Scheduler clock;
+        private final NavigableMap<Integer, Subscription> callsByDepth = new ConcurrentSkipListMap<>();
+        private volatile long deadlineNanos;
+
+        Call(LockClient locks) {
+            this.locks = locks;
+            this.clock = locks.options().scheduler().orElseGet(Schedulers::parallel);
         }
-        LockRequest next = terms.name(names.get(held.size())).waitTime(deadline.left());
-        return locks.<T>withLock(
-                        next, lease -> withNext(locks, with(held, lease), deadline, callsByDepth, releases, work))
-                .doOnTerminate(releases::start)
-                .doOnSubscribe(call -> callsByDepth.put(held.size(), call))
-                .doOnCancel(() -> cancelInnermostFirst(callsByDepth.tailMap(held.size(), false)));
-    }
 
-    /** Cancels nested calls in a loop, because one signal that passed through all of them could overflow the stack. */
-    private static void cancelInnermostFirst(NavigableMap<Integer, Subscription> calls) {
-        for (var call = calls.pollLastEntry(); call != null; call = calls.pollLastEntry()) {
-            call.getValue().cancel();
+        List<GuardedLocking.Step<T>> steps() {
+            LockFence fence = guard == null ? null : LockFence.of(guard);
+            return IntStream.range(0, names.size())
+                    .mapToObj(depth -> new GuardedLocking.Step<T>(
+                            terms.name(names.get(depth)), (request, inner) -> withLock(depth, request, inner), fence))
+                    .toList();
         }
-    }
 
-    private static List<Lease> with(List<Lease> held, Lease next) {
-        return Stream.concat(held.stream(), Stream.of(next)).toList();
-    }
+        private Mono<T> withLock(int depth, LockRequest request, Function<Lease, Flux<T>> inner) {
+            if (depth == 0) {
+                deadlineNanos =
+                        clock.now(TimeUnit.NANOSECONDS) + request.waitTime().toNanos();
+            }
+            return locks.<T>withLock(
+                            depth == 0 ? request : request.waitTime(timeLeft()),
+                            lease -> inner.apply(lease).singleOrEmpty())
+                    .doOnSubscribe(call -> callsByDepth.put(depth, call))
+                    .doOnCancel(() -> cancelCallsInside(depth));
+        }
 
-    /** The time by which one subscription must hold all its locks. */
-    private record Deadline(Scheduler clock, long nanos) {
-        static Deadline after(Duration waitTime, Scheduler clock) {
-            return new Deadline(clock, clock.now(TimeUnit.NANOSECONDS) + waitTime.toNanos());
+        /** Cancels in a loop, innermost first, because one signal through all calls could overflow the stack. */
+        private void cancelCallsInside(int depth) {
+            NavigableMap<Integer, Subscription> calls = callsByDepth.tailMap(depth, false);
+            for (var call = calls.pollLastEntry(); call != null; call = calls.pollLastEntry()) {
+                call.getValue().cancel();
+            }
         }
 
         /** Returns at least 1 ns, because a wait time must be positive. That is enough to take a free lock only. */
-        Duration left() {
-            return Duration.ofNanos(Math.max(1, nanos - clock.now(TimeUnit.NANOSECONDS)));
+        private Duration timeLeft() {
+            return Duration.ofNanos(Math.max(1, deadlineNanos - clock.now(TimeUnit.NANOSECONDS)));
         }
     }
 }

@@ -15,6 +15,7 @@ import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Mono;
 
-/** Work that advances by itself is refused once after a raise. Its client then asks for higher tokens. */
+/** Work that advances by itself is refused once after a raise. A recipe with a guard acquires again at once. */
 @Tag("full")
 class AfterRaiseTest {
     @RegisterExtension
@@ -76,6 +77,27 @@ class AfterRaiseTest {
                 .satisfiesExactly(
                         first -> assertThat(first).isZero(),
                         next -> assertThat(next).isGreaterThan(FENCE));
+    }
+
+    @Test
+    void aMultiLockWithAGuardPassesAtOnceAndChecksAllItsLocks() { // D4
+        List<String> names =
+                IntStream.range(0, 300).mapToObj(id -> "account:" + id).toList();
+        MultiLock accounts = MultiLock.of(names).terms(REQUEST).guard(guard);
+
+        assertThat(accounts.withLocks(locks, held -> guard.write(connection -> Mono.just("written")))
+                        .block(PATIENCE))
+                .isEqualTo("written");
+        assertThat(database.highest("account:0")).isGreaterThan(FENCE);
+
+        Mono<String> overtaken = accounts.withLocks(
+                locks,
+                held -> guard.advance("account:0", Database.token(2 * FENCE))
+                        .then(guard.write(connection -> Mono.just("written"))));
+        assertThatThrownBy(() -> overtaken.block(PATIENCE))
+                .isInstanceOfSatisfying(
+                        StaleTokenException.class,
+                        stale -> assertThat(stale.resource()).isEqualTo("account:0"));
     }
 
     @Test

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.Disposable;
@@ -49,6 +50,29 @@ class LargeMultiLockTest {
         assertThat(heldAtCancellation).hasValue(NAMES.size() - lost);
         assertThat(held()).isZero();
         assertThat(errors).hasSize(lost).allMatch(LeaseLostException.class::isInstance);
+        time.dispose();
+    }
+
+    @Test
+    @DisplayName("G17, E2: thousands of locks advance in one call, also after a rejection, and are all released")
+    void advancesThousandsOfLocksTogether() {
+        LockClient locks =
+                LockClient.create(server, LockClientOptions.defaults().scheduler(time));
+        ScriptedGuard guard = new ScriptedGuard();
+        guard.fence = 1L << 40;
+        List<Long> results = new ArrayList<>();
+
+        MultiLock.of(NAMES)
+                .guard(guard)
+                .withLocks(locks, all -> Mono.just(held()))
+                .subscribe(results::add);
+        time.advanceTime();
+
+        assertThat(results).containsExactly((long) NAMES.size());
+        assertThat(guard.advances)
+                .singleElement()
+                .satisfies(tokens -> assertThat(tokens).containsOnlyKeys(NAMES));
+        assertThat(held()).isZero();
         time.dispose();
     }
 
