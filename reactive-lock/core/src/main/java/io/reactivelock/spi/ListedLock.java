@@ -32,4 +32,9 @@ public record ListedLock(
         holds = List.copyOf(holds);
         firstWaiters = List.copyOf(firstWaiters);
     }
+
+    /** {@return whether a holder has only some of the permits, so that others can hold this name at the same time} */
+    public boolean isShared() {
+        return holds.stream().anyMatch(hold -> hold.permits() < limit);
+    }
 }

@@ -66,7 +66,7 @@ public final class LockOperations {
     }
 
     /**
-     * Returns this view with a guard. A revocation then fences the holder off, and frees the lock without waiting.
+     * Returns this view with a guard. A revocation then fences the holder off before it frees the lock.
      *
      * @param guard the guard through which the holders write
      * @return the new view
@@ -104,13 +104,13 @@ public final class LockOperations {
     }
 
     /**
-     * {@return the view of the store's permits, or empty if it has none} It has no guard, because a fence would also
-     * reject the other holders of a name.
+     * {@return the view of the store's permits, or empty if it has none} It fences off only a holder of all permits,
+     * such as a writer, because a fence would also reject the other holders of a name.
      */
     public Optional<LockOperations> permits() {
         return backend.permits()
                 .filter(permits -> permits.directory().isPresent())
-                .map(permits -> new LockOperations(permits, owner, store.timer(), null));
+                .map(permits -> new LockOperations(permits, owner, store.timer(), guard));
     }
 
     /** {@return whether this view has a guard} */

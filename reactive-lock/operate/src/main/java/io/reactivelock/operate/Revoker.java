@@ -45,14 +45,14 @@ final class Revoker {
 
     Flux<RevokeStep> run() {
         // The store must confirm the token: a mistyped one could raise the fence above all future holders.
-        return currentHold()
-                .flatMapMany(this::revoke)
+        return repeated(store.inspect(name))
+                .flatMapMany(lock -> targetIn(lock).flatMapMany(hold -> revoke(hold, lock.isShared())))
                 .switchIfEmpty(Mono.fromSupplier(this::ended))
                 .concatWith(check())
                 .onErrorStop(); // G11
     }
 
-    private Flux<RevokeStep> revoke(ListedHold hold) {
+    private Flux<RevokeStep> revoke(ListedHold hold, boolean isShared) {
         // Logged first, because the fence alone can abort the holder's work.
         LOG.warn(
                 "lock '{}': {} revokes token {} of holder {}: {}",
@@ -61,20 +61,28 @@ final class Revoker {
                 revocation.token(),
                 revocation.holder(),
                 revocation.reason());
-        Flux<RevokeStep> fences = Flux.fromIterable(revocation.resources()).concatMap(this::fenceOff, 0);
+        Flux<RevokeStep> fences =
+                Flux.fromIterable(revocation.resources()).concatMap(resource -> fenceOff(resource, isShared), 0);
         return fences.concatWith(repeated(store.revoke(name, hold))
                 .flatMapMany(taken -> taken ? free(hold) : report().thenReturn(ended())));
     }
 
-    private Mono<RevokeStep> fenceOff(String resource) {
+    private Mono<RevokeStep> fenceOff(String resource, boolean isShared) {
         String quoted = "'" + FencingGuardException.excerpt(resource) + "'";
+        if (isShared) {
+            return Mono.just(unfenced("A fence of " + quoted + " would also reject the other holders"));
+        }
         String missing = store.guard() == null ? "No guard protects " + quoted : quoted + " has no fence";
         return repeated(store.fenceOff(resource, revocation.token()))
                 .map(fenced -> fenced
                         ? new RevokeStep(
                                 Kind.FENCED,
                                 "The fence of " + quoted + " rejects all tokens up to " + revocation.token() + ".")
-                        : new RevokeStep(Kind.UNFENCED, missing + ", so the holder can write until it notices."));
+                        : unfenced(missing));
+    }
+
+    private static RevokeStep unfenced(String reason) {
+        return new RevokeStep(Kind.UNFENCED, reason + ", so the holder can write until it notices.");
     }
 
     private Flux<RevokeStep> free(ListedHold hold) {
@@ -97,7 +105,8 @@ final class Revoker {
 
     /** Reads the remaining time again, because the holder may have renewed just before the take-over. */
     private Flux<RevokeStep> endOfLease() {
-        return currentHold().map(ListedHold::remaining).flatMapMany(remaining -> {
+        Mono<ListedHold> current = repeated(store.inspect(name)).flatMap(this::targetIn);
+        return current.map(ListedHold::remaining).flatMapMany(remaining -> {
             Duration wait = remaining.plus(remaining.dividedBy(DRIFT_DIVISOR)).plusMillis(5);
             String message = "Waiting " + wait.plusMillis(999).toSeconds() + " s, until the lease would have ended.";
             return Mono.just(new RevokeStep(Kind.WAITING, message))
@@ -135,11 +144,8 @@ final class Revoker {
     }
 
     /** Returns the grant to revoke, also if an earlier run has taken it over. */
-    private Mono<ListedHold> currentHold() {
-        return repeated(store.inspect(name))
-                .flatMapIterable(ListedLock::holds)
-                .filter(this::isTarget)
-                .next();
+    private Mono<ListedHold> targetIn(ListedLock lock) {
+        return Mono.justOrEmpty(lock.holds().stream().filter(this::isTarget).findFirst());
     }
 
     private boolean isTarget(ListedHold hold) {

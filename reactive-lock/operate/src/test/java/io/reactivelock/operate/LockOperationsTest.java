@@ -7,11 +7,15 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
+import io.reactivelock.Permits;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.operate.RevokeStep.Kind;
+import io.reactivelock.spi.AcquireCommand;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
@@ -19,14 +23,18 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockDirectory;
 import io.reactivelock.spi.LockListing;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testkit.LockBackendContract;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
@@ -159,12 +167,25 @@ class LockOperationsTest {
         assertThat(server.heldBy("job")).contains(scene.token().holder());
     }
 
-    @Test
-    @DisplayName("O6: permits have no fence, so their revocation waits")
-    void revokesPermitsWithoutTheGuard() {
-        Scene permit = Scene.held(server.permits().orElseThrow(), "gpu");
-        start(operations.guard(fences("gpu")).permits().orElseThrow().revoke(permit.revocation()));
-        assertThat(steps).containsExactly(Kind.UNFENCED, Kind.TAKEN_OVER, Kind.WAITING);
+    @ParameterizedTest
+    @CsvSource({"1, UNFENCED", "2, FENCED"})
+    @DisplayName("O6: a holder of permits is fenced off only if it has all of them")
+    void fencesOffOnlyAHolderOfAllPermits(int count, Kind first) {
+        Holder holder = LockBackendContract.newHolder();
+        AttemptResult grant = server.permits()
+                .orElseThrow()
+                .tryAcquire(new AcquireCommand("gpu", holder, LEASE_TIME, 0, 1, new Permits(count, 2)))
+                .block(PATIENCE);
+        long token = ((AttemptResult.Granted) Objects.requireNonNull(grant)).token();
+
+        start(operations
+                .guard(fences("gpu"))
+                .permits()
+                .orElseThrow()
+                .revoke(Revocation.of("gpu", holder, token, "it hangs")));
+
+        assertThat(steps).containsExactly(first, Kind.TAKEN_OVER, Kind.WAITING);
+        assertThat(fencedOff.contains("gpu")).isEqualTo(first == Kind.FENCED);
         assertThat(server.heldBy("job")).contains(scene.token().holder());
     }
 

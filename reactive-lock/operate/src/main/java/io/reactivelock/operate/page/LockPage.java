@@ -154,7 +154,7 @@ public final class LockPage {
             return refused(403, "a masked name cannot be fenced off");
         }
         if (fields.containsKey("resources") && !source.operations().hasGuard()) {
-            return refused(400, "resources need a guard, and permits have none");
+            return refused(400, "resources need a guard");
         }
         Revocation revocation = Revocation.of(name, holder, token, required(fields, "reason"))
                 .by(operator)

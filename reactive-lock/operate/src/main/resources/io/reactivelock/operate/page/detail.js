@@ -90,7 +90,7 @@ function queuePart(lock) {
 }
 
 function lockParts({lock, fence}) {
-  const shownFence = chosen.kind === 'lock' && fence;
+  const shownFence = (chosen.kind === 'lock' || lock?.holds.some(hold => hold.permits === lock.limit)) && fence;
   const holds = lock?.holds ?? [];
   const free = fact('Held by', make('b', 'good', 'No holder'), make('small', '', 'The lock is free.'));
   return [

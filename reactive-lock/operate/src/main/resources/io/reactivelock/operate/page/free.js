@@ -6,7 +6,9 @@ let freeing = null;
 function askToFree(holder) {
   const {lock, fence, finished} = chosen.reply;
   const hold = lock.holds.find(each => each.holder === holder);
-  freeing = {lock, hold, fence, finished, state: 'asking', steps: []};
+  // A fence would also reject the other holders of permits.
+  const shared = lock.kind === 'permits' && hold.permits < lock.limit;
+  freeing = {lock, hold, fence: shared ? {state: 'unguarded'} : fence, shared, finished, state: 'asking', steps: []};
   at('reason').value = '';
   at('resources').value = lock.name;
   at('free-choices').querySelector('[value=lease]').checked = true;
@@ -17,7 +19,7 @@ function askToFree(holder) {
 const release = () => at('free-choices').querySelector(':checked').value;
 const resources = () => at('resources').value.split('\n').filter(Boolean);
 
-function plan({lock, hold, fence, finished}) {
+function plan({lock, hold, fence, shared, finished}) {
   const holder = () => make('b', '', hold.revoked ? 'the revoked holder' : untrusted(who(hold)));
   const next = lock.waiters[0];
   const handOver = next
@@ -46,7 +48,7 @@ function plan({lock, hold, fence, finished}) {
       ? {warning: doubt, steps: [raise, takeOver, [wait], handOn]}
       : {warning: `${doubt} ${overlap}`, steps: [raise, takeOver, handOn]};
   }
-  const cause = lock.kind === 'permits' ? 'Permits have no fence'
+  const cause = shared ? 'Permits have no fence'
     : fence.state === 'none' ? 'This name has no fence' : 'This page has no guard';
   const unfenced = `${cause}, so the holder can go on writing until it notices.`;
   return release() === 'now'
