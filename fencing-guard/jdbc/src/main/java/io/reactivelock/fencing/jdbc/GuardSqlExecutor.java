@@ -38,7 +38,7 @@ final class GuardSqlExecutor {
             try (Statement statement = connection.createStatement()) {
                 statement.setEscapeProcessing(false);
                 statement.setFetchSize(0);
-                return read(statement, statement.execute(sql.text()), isMySql);
+                return read(statement, statement.execute(sql.text()), sql, isMySql);
             }
         }
         PositionalSql positional = isMySql ? null : PositionalSql.of(sql);
@@ -57,7 +57,7 @@ final class GuardSqlExecutor {
                                                 : positional.indexes().get(i)));
             }
             statement.setFetchSize(0);
-            return read(statement, statement.execute(), isMySql);
+            return read(statement, statement.execute(), sql, isMySql);
         }
     }
 
@@ -87,13 +87,19 @@ final class GuardSqlExecutor {
         }
     }
 
-    private static Reply read(Statement statement, boolean startsWithRows, boolean isMySql) throws SQLException {
+    private static Reply read(Statement statement, boolean startsWithRows, Sql sql, boolean isMySql)
+            throws SQLException {
         List<List<@Nullable Object>> rows = new ArrayList<>();
         long count = -1;
-        for (boolean hasRows = startsWithRows;
-                hasRows || statement.getUpdateCount() >= 0;
-                hasRows = statement.getMoreResults()) {
-            count = hasRows ? addRows(statement, rows) : statement.getUpdateCount();
+        // pgjdbc gives a CALL the update count -1, which otherwise marks the end of the results.
+        int calls = isMySql ? 0 : countCalls(sql.text());
+        for (boolean hasRows = startsWithRows; ; hasRows = statement.getMoreResults()) {
+            long next = hasRows ? addRows(statement, rows) : statement.getUpdateCount();
+            if (next >= 0) {
+                count = next;
+            } else if (calls-- == 0) {
+                break;
+            }
         }
         List<Reply.Notice> notices = new ArrayList<>();
         // on MySQL, the warnings would cost a round trip
@@ -101,6 +107,15 @@ final class GuardSqlExecutor {
             notices.add(PgDriver.notice(next));
         }
         return new Reply(rows, count, notices);
+    }
+
+    /** May count too many, as in a literal, which is harmless. */
+    private static int countCalls(String text) {
+        int calls = 0;
+        for (int at = text.indexOf("CALL "); at >= 0; at = text.indexOf("CALL ", at + 1)) {
+            calls++;
+        }
+        return calls;
     }
 
     /**
