@@ -146,6 +146,58 @@ abstract class DataSourceContract {
                 .block(PATIENCE);
     }
 
+    @Test
+    void aPermitInsideAnOpenTransactionCommitsWithIt() throws SQLException {
+        try (Connection connection = fenced.getConnection()) {
+            connection.setAutoCommit(false);
+            add(connection);
+            blocking.runWithLock(request.permits(1, 2), permit -> {
+                PoolOfOne.ask(connection, "SELECT 1");
+                add(connection);
+            });
+            assertThat(amount()).isZero();
+            connection.commit();
+        }
+
+        assertThat(amount()).isEqualTo(2);
+        assertThat(guard.highestToken(resource).block(PATIENCE))
+                .as("a permit never advances")
+                .isNull();
+    }
+
+    @Test
+    void aTransactionThatWroteUnderAnOvertakenPermitCommitsNothing() {
+        assertThatThrownBy(() -> {
+                    try (Connection connection = fenced.getConnection()) {
+                        connection.setAutoCommit(false);
+                        add(connection);
+                        blocking.runWithLock(request.permits(1, 2), permit -> {
+                            overtake(permit);
+                            add(connection);
+                            connection.commit();
+                        });
+                    }
+                })
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(amount()).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"AUTO_COMMIT", "TRANSACTION", "PREPARED_BATCH", "JPA"})
+    void anOvertakenPermitReadsButCannotWrite(Writer writer) {
+        assertThatThrownBy(() -> blocking.runWithLock(request.permits(1, 2), permit -> {
+                    writer.add(fenced, resource);
+                    overtake(permit);
+                    assertThat(new JdbcTemplate(fenced).queryForObject("SELECT count(*) FROM balance", Long.class))
+                            .isPositive();
+                    writer.add(fenced, resource);
+                }))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(amount()).isOne();
+    }
+
     private R2dbcFencingGuard successor() {
         return R2dbcFencingGuard.create(
                 database.sessions(database.host(), database.port(), Map.of()),

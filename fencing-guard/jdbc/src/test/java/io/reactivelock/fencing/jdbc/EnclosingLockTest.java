@@ -4,11 +4,9 @@ import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.ChangesJvm;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.LogCapture;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
@@ -20,18 +18,13 @@ import java.util.Map;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The guard's {@code write} on a thread that holds a second lock. */
-@ChangesJvm("the loggers")
 class EnclosingLockTest {
     private static final FencingGuardOptions PATIENT = FencingGuardOptions.defaults()
             .cleanupAge(Duration.ZERO)
             .replyTimeout(PATIENCE)
             .idleInTransactionTimeout(PATIENCE);
-
-    @RegisterExtension
-    final LogCapture log = new LogCapture("JdbcFencingGuard");
 
     private final Database database = Database.shared().another();
     private final DataSource pool = Driver.POSTGRESQL.connections(database, database.host(), database.port(), Map.of());
@@ -45,22 +38,31 @@ class EnclosingLockTest {
     }
 
     @Test
-    void warnsOnceOfALockThatHasNotAdvanced() throws SQLException {
-        writeUnderAnotherLock();
-        plain.guard(guard).runWithLock(request("advanced"), lease -> writeUnderAnotherLock());
-        assertThat(log.getErrContent()).isEmpty();
-
+    void advancesAndChecksAnotherLeaseOfAPlainClient() throws SQLException { // E2
         plain.runWithLock(request("outer"), lease -> {
             writeUnderAnotherLock();
+            assertThat(database.highest("outer")).isEqualTo(lease.token().value());
+
+            takeOver(lease);
+            assertThatThrownBy(this::writeUnderAnotherLock)
+                    .isInstanceOfSatisfying(
+                            StaleTokenException.class,
+                            e -> assertThat(e.resource()).isEqualTo("outer"));
+        });
+
+        assertThat(database.number("SELECT count(*) FROM log")).isOne();
+    }
+
+    @Test
+    void ignoresALeaseOfAnUnfencedClient() throws SQLException {
+        plain.unfenced().runWithLock(request("outer"), lease -> {
+            takeOver(lease);
             writeUnderAnotherLock();
         });
 
-        assertThat(log.getErrContent())
-                .containsOnlyOnce("enclosing lock 'outer'")
-                .contains("BlockingLockClient.guard(guard)");
+        assertThat(database.number("SELECT count(*) FROM log")).isOne();
     }
 
-    /** Another guard on the pool leaves the same record as a lock backend that advances with its grant. */
     @Test
     void checksALockWhoseAcquisitionHasAdvancedIt() {
         JdbcFencingGuard other = JdbcFencingGuard.create(pool, PATIENT);

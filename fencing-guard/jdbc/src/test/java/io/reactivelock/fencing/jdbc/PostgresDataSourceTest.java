@@ -154,9 +154,7 @@ class PostgresDataSourceTest extends DataSourceContract {
         List<String> prepared = session.queryForList(
                 "SELECT name FROM pg_prepared_statements WHERE statement ~ 'fencing_guard_(advance|enter)'",
                 String.class);
-        assertThat(prepared)
-                .describedAs("the advance, the entry, and the check of the commit")
-                .hasSize(3);
+        assertThat(prepared).describedAs("the advance and the entry").hasSize(2);
 
         prepared.forEach(name -> session.execute("DEALLOCATE \"" + name + "\""));
         sale.run();
