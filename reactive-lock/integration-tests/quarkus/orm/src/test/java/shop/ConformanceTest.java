@@ -92,16 +92,19 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
 
         @ActivateRequestContext
         void handle(Write write) {
+            if (write.permits() > 0) {
+                BlockingLockClient.create(client).guard(guard)
+                        .runWithLock(write.requests().getFirst(), lease -> handle(write.withoutPermits()));
+                return;
+            }
             Thread caller = Thread.currentThread();
             Runnable work = () -> new Work(connections(), caller).run(write.steps()).run();
             List<String> locks = write.locks();
             Runnable call = switch (write.mode()) {
-                case FENCED, MINIMUM_HOLD -> () -> fenced(locks.get(0), locks.get(locks.size() - 1), work);
+                case FENCED, MINIMUM_HOLD -> () -> fenced(locks, work);
                 case SHORT_WAIT -> () -> shortWait(locks.get(0), locks.get(locks.size() - 1), work);
                 case SHORT_LEASE -> () -> shortLease(locks.get(0), work);
                 case AUTO_COMMIT -> () -> autoCommit(locks.get(0), work);
-                case PERMIT -> () -> BlockingLockClient.create(client).guard(guard)
-                        .runWithLock(write.requests().get(0), lease -> work.run());
                 case UNFENCED -> () -> unfenced(locks.get(0), work);
                 case TRANSACTION -> () -> transaction(work);
                 case PLAIN -> work;
@@ -109,9 +112,9 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
             call.run();
         }
 
-        @Locked(value = {"{first}", "{last}"}, leaseTime = Write.LEASE_TIME)
+        @Locked(value = "{names}", each = true, leaseTime = Write.LEASE_TIME)
         @Transactional
-        void fenced(String first, String last, Runnable work) {
+        void fenced(List<String> names, Runnable work) {
             work.run();
         }
 

@@ -106,12 +106,12 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
             ContextLocals.put(CALLER, caller);
             Supplier<Uni<Void>> work = () -> new Work(this, caller).run(write.steps()).replaceWithVoid();
             List<String> locks = write.locks();
-            return switch (write.mode()) {
-                case FENCED, MINIMUM_HOLD -> fenced(locks.get(0), locks.get(locks.size() - 1), work);
+            // The annotation has no permits, and the guard fences no transaction of Hibernate without it.
+            return switch (write.permits() > 0 ? Write.Mode.AUTO_COMMIT : write.mode()) {
+                case FENCED, MINIMUM_HOLD -> fenced(locks, work);
                 case SHORT_WAIT -> shortWait(locks.get(0), locks.get(locks.size() - 1), work);
                 case SHORT_LEASE -> shortLease(locks.get(0), work);
                 case AUTO_COMMIT -> guard.withLock(client, write.requests().get(0), lease -> updates(write, lease, caller));
-                case PERMIT -> guard.withLock(client, write.requests().get(0), lease -> work.get());
                 case UNFENCED -> unfenced(locks.get(0), work);
                 case TRANSACTION -> Panache.withTransaction(work);
                 case PLAIN -> work.get();
@@ -125,12 +125,17 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
                 public Uni<?> execute(String sql) {
                     return guard.update(lease, sql, Tuple.tuple());
                 }
+
+                @Override
+                public Uni<?> store(String account, long balance) {
+                    return execute("UPDATE account SET balance = " + balance + " WHERE name = '" + account + "'");
+                }
             }.run(write.steps());
         }
 
-        @Locked({"{first}", "{last}"})
+        @Locked(value = "{names}", each = true)
         @WithTransaction
-        Uni<Void> fenced(String first, String last, Supplier<Uni<Void>> work) {
+        Uni<Void> fenced(List<String> names, Supplier<Uni<Void>> work) {
             return work.get();
         }
 
@@ -230,6 +235,11 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
         @Override
         public Uni<?> call(Write nested) {
             return bank.handle(nested);
+        }
+
+        @Override
+        public CompletableFuture<?> callAfter(CompletableFuture<?> signal, Write later) {
+            return signal.thenCompose(now -> subscribe(context, () -> call(later)).result());
         }
 
         @Override

@@ -48,7 +48,7 @@ final class JdbcSubject implements Subject {
                 .run();
         Runnable work = switch (write.mode()) {
             case FENCED, SHORT_WAIT, SHORT_LEASE, MINIMUM_HOLD, TRANSACTION -> () -> inTransaction(steps);
-            case AUTO_COMMIT, PERMIT, UNFENCED, PLAIN -> steps;
+            case AUTO_COMMIT, UNFENCED, PLAIN -> steps;
         };
         locked(write.mode() == Mode.UNFENCED ? plain.unfenced() : locks, write.requests(), work);
     }

@@ -94,6 +94,11 @@ record ReactorSession(
     }
 
     @Override
+    public CompletableFuture<?> callAfter(CompletableFuture<?> signal, Write later) {
+        return then(await(signal), () -> call(later)).contextWrite(context).toFuture();
+    }
+
+    @Override
     public CompletableFuture<?> executeAfter(CompletableFuture<?> signal, String sql) {
         return then(await(signal), () -> execute(sql)).contextWrite(context).toFuture();
     }

@@ -38,7 +38,6 @@ final class ReactorSubject implements Subject {
         return switch (write.mode()) {
             case PLAIN -> inAutoCommit;
             case UNFENCED -> locks.withLock(requests.get(0), lease -> inAutoCommit);
-            case PERMIT -> guard.withLock(locks, requests.get(0), lease -> inAutoCommit);
             case AUTO_COMMIT ->
                 guard.withLock(
                         locks,

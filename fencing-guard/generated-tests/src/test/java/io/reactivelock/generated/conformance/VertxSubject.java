@@ -62,7 +62,6 @@ final class VertxSubject implements Subject {
         return switch (write.mode()) {
             case PLAIN -> work(write, pool, client);
             case UNFENCED -> client.withLock(requests.get(0), lease -> work(write, pool, client.within(lease)));
-            case PERMIT -> guard.withLock(client, requests.get(0), lease -> work(write, pool, client.within(lease)));
             case AUTO_COMMIT ->
                 guard.withLock(client, requests.get(0), lease -> updates(write, lease, client.within(lease)));
             case TRANSACTION -> pool.withTransaction(connection -> work(write, connection, client));
@@ -147,6 +146,11 @@ final class VertxSubject implements Subject {
         @Override
         public Future<Void> reenter(Write nested) {
             return guard.withLock(client, nested.requests().get(0), lease -> run(nested.steps()));
+        }
+
+        @Override
+        public CompletableFuture<?> callAfter(CompletableFuture<?> signal, Write later) {
+            return then(await(signal), () -> call(later)).toCompletionStage().toCompletableFuture();
         }
 
         @Override

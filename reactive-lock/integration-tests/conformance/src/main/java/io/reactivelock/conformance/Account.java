@@ -62,7 +62,8 @@ final class Account {
 
     /** Returns an account for permits, which cannot share their name with a lock. */
     static Account shared(Fixture fixture) {
-        return new Account(fixture, "account:", name -> LockRequest.of(name).permits(1, 1));
+        return new Account(
+                fixture, "account:", name -> LockRequest.of(name).permits(Write.ALL_PERMITS, Write.ALL_PERMITS));
     }
 
     Step read() {
@@ -80,6 +81,16 @@ final class Account {
 
     String depositSql(long amount) {
         return "UPDATE account SET balance = balance + " + amount + " WHERE name = '" + name + "'";
+    }
+
+    /** Inserts a row into the enforced table. */
+    Step book() {
+        return Step.execute("INSERT INTO ledger VALUES ('" + name + "')");
+    }
+
+    int bookings() {
+        return bank.execute("SELECT 1 FROM ledger WHERE account = '" + name + "'")
+                .size();
     }
 
     long balance() {

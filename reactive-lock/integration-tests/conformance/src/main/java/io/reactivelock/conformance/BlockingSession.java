@@ -82,6 +82,12 @@ public class BlockingSession implements Session<Runnable> {
     }
 
     @Override
+    public CompletableFuture<?> callAfter(CompletableFuture<?> signal, Write later) {
+        return Call.onThread(HeldLock.carrying(then(await(signal), () -> call(later))))
+                .result();
+    }
+
+    @Override
     public CompletableFuture<?> executeAfter(CompletableFuture<?> signal, String sql) {
         return Call.onThread(HeldLock.carrying(then(await(signal), () -> execute(sql))))
                 .result();

@@ -22,6 +22,8 @@ import java.util.Set;
  * in this order and under this title.
  */
 public enum Difference {
+    CARRIED_LEASE(
+            "Carried lease", Guarantee.FINISHED_LOCK, JDBC, JDBC_WITH_GUARD, SPRING_BLOCKING, SPRING_JPA, QUARKUS_ORM),
     NO_LEASE("No lease", Guarantee.REENTRANCY, VERTX),
     NO_CANCELLATION("No cancellation", Guarantee.ROLLBACK, VERTX, VERTX_WITH_LOCK),
     KEEPS_RESULT(

@@ -85,25 +85,36 @@ public final class Fixture implements AutoCloseable {
         }
     }
 
+    /** Returns how often the database has replied to new requests during an action. */
+    int roundTripsOf(Runnable action) {
+        Set<Long> requestBytes = ConcurrentHashMap.newKeySet();
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        onEachReplyUntil(end, () -> requestBytes.add(proxy.requestBytes()));
+        action.run();
+        end.complete(null);
+        return requestBytes.size();
+    }
+
     /**
      * Holds back the first reply that arrives after the condition has become true, and all later ones. The proxy
      * forwards a reply only after this check, so the reply to a commit cannot pass if the condition sees that commit.
      */
     CompletableFuture<Void> holdRepliesOnce(BooleanSupplier condition) {
         CompletableFuture<Void> held = new CompletableFuture<>();
-        checkNextReply(condition, held);
-        return held;
-    }
-
-    private void checkNextReply(BooleanSupplier condition, CompletableFuture<Void> held) {
-        proxy.whenReplyBytes(proxy.replyBytes() + 1).subscribe(null, held::completeExceptionally, () -> {
-            if (held.isDone()) {
-                return;
-            }
-            checkNextReply(condition, held);
+        onEachReplyUntil(held, () -> {
             if (condition.getAsBoolean()) {
                 proxy.holdReplies();
                 held.complete(null);
+            }
+        });
+        return held;
+    }
+
+    private void onEachReplyUntil(CompletableFuture<Void> end, Runnable action) {
+        proxy.whenReplyBytes(proxy.replyBytes() + 1).subscribe(null, end::completeExceptionally, () -> {
+            if (!end.isDone()) {
+                onEachReplyUntil(end, action);
+                action.run();
             }
         });
     }

@@ -58,7 +58,7 @@ public abstract class GuardContract extends WriteContract {
     void fencesTheNameOfTheLeaseIfTheClientRenamesTheLock() {
         decorateRequests(request -> request.name(request.name().replace("alias of ", "")));
         for (Account account : scene().knownAndNewAccount()) {
-            scene().call(new Write(Mode.FENCED, List.of("alias of " + account.name()), List.of(account.deposit())))
+            scene().call(new Write(Mode.FENCED, List.of("alias of " + account.name()), 0, List.of(account.deposit())))
                     .succeeds();
 
             assertThatThrownBy(account::tryDepositOfPredecessor).isInstanceOf(StaleTokenException.class);

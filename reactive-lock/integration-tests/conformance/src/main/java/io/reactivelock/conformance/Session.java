@@ -28,6 +28,9 @@ public interface Session<R> {
     /** Starts a task that outlives the work. After the signal, it uses the work's connection, context or leases. */
     CompletableFuture<?> executeAfter(CompletableFuture<?> signal, String sql);
 
+    /** Starts a task that outlives the work. After the signal, it makes a call with the work's context or leases. */
+    CompletableFuture<?> callAfter(CompletableFuture<?> signal, Write later);
+
     boolean isInCallersContext();
 
     /** Takes the work's lock again, and runs the nested steps in the work's transaction. */

@@ -7,14 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.conformance.Write.Mode;
+import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.StaleTokenException;
 import java.sql.SQLException;
-import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 
-/** Scenarios in which a holder has two leases. */
+/** Scenarios in which a holder has several leases. */
 public interface SeveralLocksScenarios {
     Scene scene();
 
@@ -45,6 +48,22 @@ public interface SeveralLocksScenarios {
         assertThat(inner.balance()).isZero();
     }
 
+    @Scenario(Guarantee.OUTER_LOCK)
+    default void rejectsAStatementOutsideATransactionUnderAStaleOuterLock() throws SQLException { // E23
+        Account outer = scene().knownAccount();
+        Account inner = scene().knownAccount();
+        Pause pause = scene().pause();
+        Step deposit = execute(inner.depositSql(1));
+        Step nested = call(Write.of(Mode.AUTO_COMMIT, inner, deposit, pause, deposit));
+        Call holder = scene().callUntil(pause, Write.of(Mode.AUTO_COMMIT, outer, nested));
+
+        outer.takeOver();
+        pause.resume();
+
+        holder.failure().isInstanceOf(StaleTokenException.class);
+        assertThat(inner.balance()).isOne();
+    }
+
     /** The server terminates the outer transaction, as it does for a paused holder. The client has not noticed yet. */
     @Scenario(Guarantee.OUTER_LOCK)
     default void callForAnotherLockStoresNothingInsideStaleWork() throws SQLException { // E23
@@ -64,6 +83,85 @@ public interface SeveralLocksScenarios {
         assertThat(inner.balance()).isZero();
     }
 
+    @Scenario(Guarantee.ENFORCED_TABLE)
+    default void enforcedTableAcceptsATransferUnderSeveralLocks() { // E17
+        List<Account> accounts = scene().twoAccounts();
+        Account from = accounts.get(0);
+        Account to = accounts.get(1);
+
+        scene().call(Write.of(Mode.FENCED, accounts, from.book(), to.book())).succeeds();
+        for (Mode inner : List.of(Mode.FENCED, Mode.AUTO_COMMIT)) {
+            scene().call(Write.of(Mode.AUTO_COMMIT, from, call(Write.of(inner, to, from.book(), to.book()))))
+                    .succeeds();
+        }
+
+        assertThat(accounts).extracting(Account::bookings).containsOnly(3);
+    }
+
+    /** The finished call's lock passes to its next holder before the task's transaction, or during it. */
+    @Scenario(Guarantee.FINISHED_LOCK)
+    default void taskWithItsOwnLockOutlivesTheCallThatStartedIt() throws SQLException { // E23
+        for (Mode mode : List.of(Mode.FENCED, Mode.AUTO_COMMIT)) {
+            for (boolean isTakenOverFirst : List.of(true, false)) {
+                Account finished = scene().knownAccount();
+                Account own = scene().knownAccount();
+                Pause pause = scene().pause();
+                Step deposit = execute(own.depositSql(1));
+                Write followUp = locked(own, deposit, pause, deposit);
+                CompletableFuture<Void> signal = new CompletableFuture<>();
+                CompletableFuture<CompletableFuture<?>> started = new CompletableFuture<>();
+                Step start = Step.observe(work -> started.complete(work.callAfter(signal, followUp)));
+                scene().call(Write.of(mode, finished, execute(finished.depositSql(1)), start))
+                        .succeeds();
+                finished.awaitRelease();
+                Call task = new Call(started.join(), () -> {});
+
+                if (isTakenOverFirst) {
+                    finished.takeOver();
+                }
+                signal.complete(null);
+                if (pause.isReachedBy(task) && !isTakenOverFirst) {
+                    assertThat(finished.tryTakeOver())
+                            .as("the next holder need not wait")
+                            .isTrue();
+                }
+                pause.resume();
+
+                if (scene().has(Difference.CARRIED_LEASE)) {
+                    task.failure().isInstanceOf(FencingException.class).hasMessageContaining(finished.name());
+                    assertThat(own.balance()).isZero();
+                } else {
+                    task.succeeds();
+                    assertThat(own.balance()).isEqualTo(2);
+                }
+            }
+        }
+    }
+
+    /**
+     * The lowest count omits what a pool sends to open or validate a connection. A form that nests its calls
+     * takes only ten locks, and may prepare and send an advance for each.
+     */
+    @Scenario(Guarantee.MANY_LOCKS)
+    @Tag("undelayed")
+    default void hundredLocksShareTheirRoundTrips() { // E15
+        List<Account> accounts = Stream.generate(scene()::newAccount)
+                .limit(scene().locksAllAtOnce() ? 100 : 10)
+                .toList();
+        Account account = accounts.getFirst();
+        Write write = Write.of(Mode.FENCED, accounts, execute(account.depositSql(1)));
+        int calls = Environment.POOL_SIZE + 2;
+
+        List<Integer> roundTrips = Stream.generate(() ->
+                        scene().fixture.roundTripsOf(() -> scene().call(write).succeeds()))
+                .limit(calls)
+                .toList();
+
+        assertThat(Collections.min(roundTrips)).isBetween(1, scene().locksAllAtOnce() ? 8 : 8 + 2 * accounts.size());
+        assertThat(account.balance()).isEqualTo(calls);
+        assertThat(accounts).allMatch(Account::hasFence);
+    }
+
     @Scenario(Guarantee.LOSS)
     default void lossOfEitherLockRollsBack() { // B7
         for (int lost = 0; lost < 2; lost++) {
@@ -80,34 +178,6 @@ public interface SeveralLocksScenarios {
             scene().deposit(account);
             assertThat(account.balance()).as("lost lock %d", lost).isOne();
         }
-    }
-
-    /** Each holder writes directly under its permit, and then under a lock of its own. The earliest writes first. */
-    @Scenario(Guarantee.SHARED_LEASE)
-    default void laterPermitMakesNoWriteStale() { // E23
-        Account shared = Account.shared(scene().fixture);
-        List<Runnable> writes = new ArrayList<>();
-        for (Account own : scene().knownAndNewAccount()) {
-            Pause pause = scene().pause();
-            Step direct = execute(own.depositSql(1));
-            Step nested = call(locked(own, own.deposit()));
-            Call holder = scene().callUntil(pause, Write.of(Mode.PERMIT, shared, direct, pause, direct, nested));
-            writes.add(() -> {
-                pause.resume();
-                holder.succeeds();
-                assertThat(own.balance()).isEqualTo(3);
-            });
-        }
-
-        writes.forEach(Runnable::run);
-    }
-
-    @Scenario(Guarantee.SHARED_LEASE)
-    default void lockUnderAPermitIsStillChecked() throws SQLException { // E1
-        Account shared = Account.shared(scene().fixture);
-        Account own = scene().knownAccount();
-
-        new Takeover(scene(), own).assertNoLoss(work -> Write.of(Mode.PERMIT, shared, call(locked(own, work))));
     }
 
     @Scenario(Guarantee.SILENT_STORE)

@@ -5,11 +5,15 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * A call that takes no, one or two locks, and runs steps.
+ * A call that takes any number of locks, and runs steps.
  *
  * @param locks the names in the order in which a driver that nests its calls takes them
+ * @param permits how many permits it takes instead of a lock, or 0. One is a read lock, and all are a write lock. An
+ *     annotation's driver takes them by hand
  */
-public record Write(Mode mode, List<String> locks, List<Step> steps) {
+public record Write(Mode mode, List<String> locks, int permits, List<Step> steps) {
+    static final int ALL_PERMITS = 4;
+
     public static final String LEASE_TIME = "10m";
     public static final String WAIT_TIME = "2m";
     public static final String SHORT_LEASE_TIME = "3s";
@@ -17,7 +21,7 @@ public record Write(Mode mode, List<String> locks, List<Step> steps) {
 
     /** The options of a call. An annotation's driver has a method for each, with the constants above. */
     public enum Mode {
-        /** A fenced transaction. Only this mode and the next can have two locks. */
+        /** A fenced transaction. Only this mode and the next can have several locks. */
         FENCED,
         SHORT_WAIT,
         SHORT_LEASE,
@@ -25,8 +29,6 @@ public record Write(Mode mode, List<String> locks, List<Step> steps) {
         MINIMUM_HOLD,
         /** A fenced lock without a transaction. Where the API has no fenced pool, it writes with {@code update}. */
         AUTO_COMMIT,
-        /** One of several permits, which is also what a read lock is. It is taken like a fenced lock, by hand. */
-        PERMIT,
         /** A lock with fencing off. Each statement commits on its own. */
         UNFENCED,
         /** A transaction without a lock. */
@@ -44,11 +46,21 @@ public record Write(Mode mode, List<String> locks, List<Step> steps) {
     }
 
     static Write of(Mode mode, List<Account> accounts, Step... steps) {
-        return new Write(mode, accounts.stream().map(Account::name).toList(), List.of(steps));
+        return new Write(mode, accounts.stream().map(Account::name).toList(), 0, List.of(steps));
     }
 
     static Write unlocked(Mode mode, Step... steps) {
-        return new Write(mode, List.of(), List.of(steps));
+        return new Write(mode, List.of(), 0, List.of(steps));
+    }
+
+    /** Returns a call in the mode {@code FENCED} or {@code AUTO_COMMIT} that takes permits. */
+    static Write withPermits(int permits, Mode mode, Account account, Step... steps) {
+        return new Write(mode, List.of(account.name()), permits, List.of(steps));
+    }
+
+    /** Returns the rest of this call, for a driver that has taken its permits. */
+    public Write withoutPermits() {
+        return new Write(mode == Mode.FENCED ? Mode.TRANSACTION : Mode.PLAIN, List.of(), 0, steps);
     }
 
     /** Returns the requests for a programmatic API. Locks are reentrant, as those of the annotations are. */
@@ -60,11 +72,11 @@ public record Write(Mode mode, List<String> locks, List<Step> steps) {
         Duration leaseTime = Duration.ofMinutes(10);
         LockRequest request = LockRequest.of(name).leaseTime(leaseTime).waitTime(Duration.ofMinutes(2));
         return switch (mode) {
-            case FENCED, AUTO_COMMIT, UNFENCED -> request.reentrant();
+            case FENCED, AUTO_COMMIT, UNFENCED ->
+                permits > 0 ? request.permits(permits, ALL_PERMITS) : request.reentrant();
             case SHORT_WAIT -> request.reentrant().waitTime(Duration.ofMillis(100));
             case SHORT_LEASE -> request.reentrant().leaseTime(Duration.ofSeconds(3));
             case MINIMUM_HOLD -> request.reentrant().holdAtLeast(leaseTime);
-            case PERMIT -> request.permits(1, 4);
             case TRANSACTION, PLAIN -> throw new IllegalStateException(mode + " takes no lock");
         };
     }

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.Parameter;
 /** The scenarios of a locked write. On PostgreSQL, those with a fixture of their own may run concurrently. */
 @ResourceLock(value = FencingScenarios.DATABASE, mode = ResourceAccessMode.READ, target = ResourceLockTarget.CHILDREN)
 public abstract class WriteContract
-        implements FencingScenarios, SeveralLocksScenarios, TransactionScenarios, FaultScenarios {
+        implements FencingScenarios, SeveralLocksScenarios, PermitScenarios, TransactionScenarios, FaultScenarios {
     @Parameter
     private @Nullable EntryPoint entryPoint;
 

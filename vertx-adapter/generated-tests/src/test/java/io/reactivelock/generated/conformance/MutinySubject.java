@@ -5,6 +5,7 @@ import io.reactivelock.conformance.Call;
 import io.reactivelock.conformance.Environment;
 import io.reactivelock.conformance.Patience;
 import io.reactivelock.conformance.Session;
+import io.reactivelock.conformance.Step;
 import io.reactivelock.conformance.Subject;
 import io.reactivelock.conformance.Write;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
@@ -55,7 +56,6 @@ final class MutinySubject implements Subject {
         return switch (write.mode()) {
             case PLAIN -> work(write, pool);
             case UNFENCED -> locks.withLock(requests.get(0), lease -> work(write, pool));
-            case PERMIT -> guard.withLock(locks, requests.get(0), lease -> work(write, pool));
             case AUTO_COMMIT -> guard.withLock(locks, requests.get(0), lease -> updates(write, lease));
             case TRANSACTION -> pool.withTransaction(connection -> work(write, connection));
             case FENCED, SHORT_WAIT, SHORT_LEASE, MINIMUM_HOLD ->
@@ -99,8 +99,18 @@ final class MutinySubject implements Subject {
     private class Work implements Session<Uni<Void>> {
         private final SqlClient connection;
 
+        private io.smallrye.mutiny.Context carried = io.smallrye.mutiny.Context.empty();
+
         Work(SqlClient connection) {
             this.connection = connection;
+        }
+
+        @Override
+        public Uni<Void> run(List<Step> steps) {
+            return Uni.createFrom().context(context -> {
+                carried = context;
+                return Session.super.run(steps);
+            });
         }
 
         @Override
@@ -142,6 +152,11 @@ final class MutinySubject implements Subject {
         @Override
         public Uni<Void> reenter(Write nested) {
             return guard.withLock(locks, nested.requests().get(0), lease -> run(nested.steps()));
+        }
+
+        @Override
+        public CompletableFuture<?> callAfter(CompletableFuture<?> signal, Write later) {
+            return then(await(signal), () -> call(later)).subscribeAsCompletionStage(carried);
         }
 
         @Override

@@ -63,22 +63,26 @@ class SpringBlockingSubject implements Subject {
     }
 
     final void run(Write write) {
+        if (write.permits() > 0) {
+            application
+                    .getBean(BlockingLockClient.class)
+                    .runWithLock(write.requests().getFirst(), lease -> run(write.withoutPermits()));
+            return;
+        }
         List<String> names = write.locks();
         Thread caller = Thread.currentThread();
         Runnable work = () -> session(caller).run(write.steps()).run();
         Runnable call = switch (write.mode()) {
             case FENCED ->
-                names.size() == 1
-                        ? () -> service.fenced(names.get(0), work)
-                        : () -> service.fenced(names.get(0), names.get(1), work);
+                switch (names.size()) {
+                    case 1 -> () -> service.fenced(names.get(0), work);
+                    case 2 -> () -> service.fenced(names.get(0), names.get(1), work);
+                    default -> () -> service.fenced(names, work);
+                };
             case SHORT_WAIT -> () -> service.shortWait(names.get(0), names.get(names.size() - 1), work);
             case SHORT_LEASE -> () -> service.shortLease(names.get(0), work);
             case MINIMUM_HOLD -> () -> service.minimumHold(names.get(0), work);
             case AUTO_COMMIT -> () -> service.autoCommit(names.get(0), work);
-            case PERMIT ->
-                () -> application
-                        .getBean(BlockingLockClient.class)
-                        .runWithLock(write.requests().get(0), lease -> work.run());
             case UNFENCED -> () -> service.unfenced(names.get(0), work);
             case TRANSACTION -> () -> service.transaction(work);
             case PLAIN -> work;
@@ -108,6 +112,12 @@ class SpringBlockingSubject implements Subject {
         @Locked(name = "#{#second}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME)
         @Transactional
         public void fenced(String first, String second, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#names}", each = true, leaseTime = LEASE_TIME, waitTime = WAIT_TIME)
+        @Transactional
+        public void fenced(List<String> names, Runnable work) {
             work.run();
         }
 

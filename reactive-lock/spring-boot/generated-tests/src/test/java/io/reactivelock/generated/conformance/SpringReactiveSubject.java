@@ -43,24 +43,27 @@ final class SpringReactiveSubject implements Subject {
     }
 
     private Mono<Void> run(Write write) {
+        if (write.permits() > 0) {
+            return application
+                    .getBean(R2dbcFencingGuard.class)
+                    .withLock(
+                            application.getBean(LockClient.class),
+                            write.requests().getFirst(),
+                            lease -> run(write.withoutPermits()));
+        }
         List<String> names = write.locks();
         Mono<Void> work = ReactorSession.work(write, client::inConnection, this::run);
         return switch (write.mode()) {
             case FENCED ->
-                names.size() == 1
-                        ? service.fenced(names.get(0), work)
-                        : service.fenced(names.get(0), names.get(1), work);
+                switch (names.size()) {
+                    case 1 -> service.fenced(names.get(0), work);
+                    case 2 -> service.fenced(names.get(0), names.get(1), work);
+                    default -> service.fenced(names, work);
+                };
             case SHORT_WAIT -> service.shortWait(names.get(0), names.get(names.size() - 1), work);
             case SHORT_LEASE -> service.shortLease(names.get(0), work);
             case MINIMUM_HOLD -> service.minimumHold(names.get(0), work);
             case AUTO_COMMIT -> service.autoCommit(names.get(0), work);
-            case PERMIT ->
-                application
-                        .getBean(R2dbcFencingGuard.class)
-                        .withLock(
-                                application.getBean(LockClient.class),
-                                write.requests().get(0),
-                                lease -> work);
             case UNFENCED -> service.unfenced(names.get(0), work);
             case TRANSACTION -> service.transaction(work);
             case PLAIN -> work;
@@ -89,6 +92,12 @@ final class SpringReactiveSubject implements Subject {
         @Locked(name = "#{#second}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME)
         @Transactional
         public Mono<Void> fenced(String first, String second, Mono<Void> work) {
+            return work;
+        }
+
+        @Locked(name = "#{#names}", each = true, leaseTime = LEASE_TIME, waitTime = WAIT_TIME)
+        @Transactional
+        public Mono<Void> fenced(List<String> names, Mono<Void> work) {
             return work;
         }
 
