@@ -9,7 +9,7 @@
   </parent>
   <artifactId>fencing-guard-postgresql</artifactId>
   <name>Fencing guard: PostgreSQL</name>
-  <description>The schema, SQL and error translation of the PostgreSQL fencing guard, independent of the driver</description>
+  <description>The script with the tables and routines of the PostgreSQL fencing guard</description>
 
   <properties>
     <module.name>io.reactivelock.fencing.postgresql</module.name>
@@ -28,11 +28,6 @@
       <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
-    <dependency>
-      <groupId>org.slf4j</groupId>
-      <artifactId>slf4j-nop</artifactId>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <build>
@@ -43,24 +38,4 @@
       </plugin>
     </plugins>
   </build>
-
-  <profiles>
-    <profile>
-      <id>pit-guard-postgresql</id>
-      <properties>
-        <pit.report>guard-postgresql</pit.report>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.pitest</groupId>
-            <artifactId>pitest-maven</artifactId>
-            <configuration>
-              <mutationThreshold>89</mutationThreshold>
-            </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-  </profiles>
 </project>

@@ -39,4 +39,27 @@
       <scope>test</scope>
     </dependency>
   </dependencies>
+
+  <profiles>
+    <profile>
+      <id>pit-guard-postgresql</id>
+      <properties>
+        <pit.report>guard-postgresql</pit.report>
+        <!-- The other classes need a server, so the modules of the drivers test them. -->
+        <targetClasses>*.BulkAdvance,*.FenceArguments,*.FenceFunction,*.FenceSql,*.FencedStatement*,*.Lexemes,*.OperationCalls,*.OperatorCalls,*.OwnTransaction,*.PostgresErrors,*.PostgresFence,*.PresentedTokens,*.WriteStatement*,*.HolderSilence,*.OperationLimits,*.FenceCall,*.FenceErrors</targetClasses>
+        <targetTests>io.reactivelock.fencing.internal.*</targetTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <configuration>
+              <mutationThreshold>89</mutationThreshold>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

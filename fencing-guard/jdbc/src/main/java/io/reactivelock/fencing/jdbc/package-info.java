@@ -7,6 +7,7 @@
  * <ol>
  *   <li>{@code ConnectionProxy} intercepts the JDBC call, and {@code FencedConnection} takes the connection's lock.
  *   <li>{@code StatementRunner} gets the leases from {@code ConnectionLeases}, and classifies the SQL.
+ *       {@code FencedDatabase} marks the advance of a new lease as due, so that it commits ahead of the statement.
  *   <li>{@code TransactionController}, which owns the connection's transaction state, begins a transaction if needed.
  *   <li>{@code FencedTransaction} waits for the steps of the driver-independent {@code ApplicationTransaction}, and calls
  *       the driver. {@code StatementCanceller} cancels that call if a lease is lost.

@@ -1,60 +1,92 @@
 /**
- * The protocol of the SQL guards. A {@code Dialect} knows one database, a {@code SqlSession} knows one driver, and
- * neither knows the other. Labels such as E5 name the rules in {@code docs/spec.md}. This package is not API: it
- * changes without notice.
+ * The protocol of the SQL guards, for every driver and database. Labels such as E5 name the rules in
+ * {@code docs/spec.md}. This package is not API: it changes without notice.
  *
- * <p>A holder can pause and lose its lease without noticing, so the database decides whether it may write. Each
- * resource has a row there, the <em>fence</em>, with the highest token so far. A new holder <em>advances</em> the fence
- * to its token, and a transaction with a lower token can no longer commit. This package keeps each check and its writes
- * in one transaction, whatever a cancellation, a lost reply or the user's code does.
+ * <p>A holder can pause and lose its lease without noticing, so the database decides whether it may write. Each grant
+ * of a lock has a higher <em>token</em> than the one before. Each lock has a row in the database, its <em>fence</em>,
+ * with the highest token so far. A new holder <em>advances</em> the fence to its token, after which a transaction with
+ * a lower token can no longer commit. One rule holds for every API: <b>an advance has its own commit, before the holder
+ * reads, and every transaction begins by checking its leases.</b> The commit is separate so that a rollback cannot undo
+ * the advance, and the holder's other connections can see it.
  *
- * <h2>A guarded write</h2>
+ * <h2>From the grant to the SQL</h2>
  *
- * <p>The guard begins and commits this transaction. Read the tables in {@code CallRunner} and {@code SqlGuard} first.
- * {@code SqlOnce} takes the same path with an operation id.
- *
- * <ol>
- *   <li>The driver's public guard passes the call to {@code SqlGuard}.
- *   <li>The dialect's {@code Fences} validates the arguments, and returns the statements that begin and commit.
- *   <li>{@code CallRunner} borrows a {@code SqlSession}, and replaces one that arrives with an open transaction.
- *   <li>{@code GuardTransaction} begins with the check. {@code MonitoredSession} limits the wait for each reply.
- *   <li>The user's work gets a proxy of the connection, whose {@code RequestBarrier} tracks the running requests.
- *   <li>When the work ends, the barrier rejects further requests. After a failure or a cancellation,
- *       {@code StatementCanceller} stops a running statement.
- *   <li>{@code GuardTransaction} waits until no request is running, and commits or rolls back.
- *   <li>{@code ConnectionTemplate} releases the connection, and then signals the result.
- * </ol>
- *
- * <h2>Several locks</h2>
- *
- * <p>{@code MultiLockWrite} acquires the locks of {@code lockAllAndWrite}, and {@code GuardedWrites} runs a write with
- * any number of tokens. A write also checks the locks of the calls around it, which {@code AdvanceRegistry} records. It
- * does so in one of two ways, and each would break programs that rely on the other:
- *
- * <ul>
- *   <li>{@code EnclosingLeases} checks them only before the commit. On R2DBC, a background task can thus outlive an
- *       enclosing lock without delaying its next holder, and a router can advance that lock in another database.
- *   <li>In Mutiny, the write registers for them before its work, as a transaction on a fenced pool does. An enforced
- *       table therefore accepts the rows of those locks, which a Quarkus method with several locks needs.
- * </ul>
- *
- * <h2>A statement on an application's connection</h2>
- *
- * <p>The application begins and commits this transaction, as with Spring. Read {@code ApplicationTransaction} first.
+ * <pre>
+ * lock client - GuardedLocking - SqlGuard - GuardedWrites --+
+ *                                                           +-- FencedLeases - Advances - Fences - SQL
+ *               a fenced pool - ApplicationTransaction -----+
+ * </pre>
  *
  * <ol>
- *   <li>The JDBC or R2DBC wrapper finds the leases to check through {@code FencedLeases} and {@code AdvanceRegistry}.
- *   <li>The dialect classifies the SQL as a {@code UserStatement}.
- *   <li>{@code ApplicationTransaction} runs the steps before and after the statement. {@code SchemaLocator} finds the
- *       guard's tables, and {@code TransactionTurns} orders nested lock calls.
- *   <li>The dialect's {@code TransactionFence} sends the <em>entry check</em>, which marks the session so that the next
- *       holder can terminate it, and later the <em>commit check</em> and the commit.
- *   <li>After an error, {@code FailureAnalyzer} finds out whether a stale token was the cause.
+ *   <li><b>Grant.</b> {@code GuardedLocking}, in {@code fencing-guard-core}, acquires the locks of a call. Each lease
+ *       carries its token, and travels with the work in the Reactor Context. Blocking code binds its leases to the
+ *       thread, and the JDBC guard puts them into a Context.
+ *   <li><b>Now or later.</b> If the work may do anything, as in {@code withLock}, {@code SqlGuard} advances before the
+ *       work starts. If the work begins with a transaction, as in {@code lockAndWrite}, the advance is only marked as
+ *       <em>due</em>. A fenced {@code DataSource} marks the leases of a thread as due at their first SQL.
+ *   <li><b>Record.</b> The token's {@code TokenState}, which all guards of the JVM share, has one {@code Advance} for
+ *       each database. It starts as {@code DUE}, and its commit makes it {@code DURABLE} or {@code UNFLUSHED}. A lease
+ *       with a record in any database is <em>fenced</em>, and is due wherever it has not advanced.
+ *   <li><b>Selection.</b> When a transaction begins, {@code FencedLeases} selects the tokens of the call and the fenced
+ *       leases in the Context, including those of enclosing locks. {@code Advances} finds those that are due on this
+ *       connection.
+ *   <li><b>Opening request.</b> The dialect sends one request, which commits the due advances, begins the transaction,
+ *       and checks the leases. An advance waits for the open transactions of the earlier holder, and terminates a
+ *       session that stalls. {@code Advances} then records the commit. A begin with special settings follows the
+ *       advance in a request of its own, and is checked with its first statement.
+ *   <li><b>Check.</b> The fence must have exactly this token. The guard's own transaction <em>locks</em> the fence rows
+ *       of its call, so they cannot rise before it ends. The fences of enclosing locks, and all those of an
+ *       application's transaction, are <em>entered</em> instead, which the holder's other transactions can do at the
+ *       same time. On PostgreSQL an entry also keeps the fence from rising, whereas MySQL checks it again at the
+ *       commit.
+ *   <li><b>Rejection.</b> If a fence rejects the advance, the user's work has not started, so {@code GuardedLocking}
+ *       acquires the locks again with a token above that fence. A later rejection reaches the caller as a
+ *       {@code StaleTokenException}.
  * </ol>
  *
- * <p>A user's statement has no timeout, so the package {@code liveness} detects dead connections. It imports only
- * {@code session}, the driver-independent view of a connection. That package and {@code text}, which classifies SQL,
- * import nothing else of the protocol.
+ * <p>There are three exceptions. A permit or a read lock never advances, because its holders would make each other
+ * stale; it passes before the commit unless the fence is higher. The transactions of {@code Once} and the other tools
+ * check enclosing leases only at their commit. And {@code check} and {@code write} accept a token without a record even
+ * if it is above the fence, which they then raise.
+ *
+ * <h2>When an advance is flushed</h2>
+ *
+ * <p>A committed advance is visible at once, but survives a crash only after the server has <em>flushed</em> its log to
+ * the disk. An advance normally waits for that, and becomes {@code DURABLE}. It skips the wait only on PostgreSQL, in
+ * the opening request of a transaction that may write, on a pool with one database, and if it is the token's first
+ * advance. The transaction's own commit comes later in the log, so one flush serves both. If the transaction writes
+ * nothing or rolls back, the server flushes in the background, by default within 600 ms. {@code withLock},
+ * {@code advance}, statements in auto-commit, read-only transactions and MySQL always wait.
+ *
+ * <p>A crash before the flush can lose such an advance, and the earlier holder can then overwrite what the new one has
+ * read. The record therefore stays {@code UNFLUSHED}, and <b>this token never raises that fence again</b>. Its later
+ * transactions require the exact token, so they fail after such a crash instead of storing the result of a stale read.
+ * Before the token advances through a second pool, the first pool must confirm that its fence still has it.
+ *
+ * <h2>Who commits</h2>
+ *
+ * <p>For {@code write} and {@code lockAndWrite}, the guard owns the transaction. {@code GuardedWrites} gets its plan
+ * from {@code FencedLeases}, and {@code CallRunner} runs it on a borrowed connection. With Spring or plain JDBC, the
+ * application owns it, and the fenced pool tells an {@code ApplicationTransaction} of each begin, statement and commit.
+ * The application could end an entry unnoticed, so the commit repeats the check, except on PostgreSQL if it has
+ * directly followed the guard's own {@code BEGIN}.
+ *
+ * <h2>Packages</h2>
+ *
+ * <p>Each package imports only from the rows below it, which {@code PackagesTest} checks. A driver's module implements
+ * {@code SqlPool} and {@code SqlSession}, and knows no SQL of the guard.
+ *
+ * <pre>
+ * this one, application, once   the entry points: the guard's methods, an application's transactions, operation ids
+ * dialects                      chooses the statements of a database
+ * postgresql, mysql             each database's SQL and errors
+ * fence                         which tokens advance, and which a transaction checks
+ * call                          connections, retries, commit and rollback
+ * liveness                      the detection of dead connections
+ * session, text                 one connection of any driver; the classification of an application's SQL
+ * </pre>
+ *
+ * <p>This package also deletes old fences, in {@code FenceCleanup} and {@code AutomaticCleanup}.
  */
 @NullMarked
 package io.reactivelock.fencing.internal;

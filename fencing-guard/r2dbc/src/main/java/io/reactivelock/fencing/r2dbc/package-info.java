@@ -1,6 +1,6 @@
 /**
- * The fencing guard for PostgreSQL 13 and newer, over R2DBC. It keeps the highest token of each resource in the table
- * {@code fencing_guard}, in the same database as the data.
+ * The fencing guard for PostgreSQL 13 and newer, MySQL and MariaDB, over R2DBC. It keeps the highest token of each
+ * resource in the table {@code fencing_guard}, in the same database as the data.
  *
  * <pre>{@code
  * R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);

@@ -49,7 +49,11 @@ class HouseRulesTest {
     /** The packages of the guard's protocol, without its dialects. */
     private static final String[] RULES = {
         "io.reactivelock.fencing.internal",
+        "io.reactivelock.fencing.internal.application",
+        "io.reactivelock.fencing.internal.call",
+        "io.reactivelock.fencing.internal.fence",
         "io.reactivelock.fencing.internal.liveness",
+        "io.reactivelock.fencing.internal.once",
         "io.reactivelock.fencing.internal.session",
         "io.reactivelock.fencing.internal.text"
     };
@@ -217,6 +221,7 @@ class HouseRulesTest {
                 "io.reactivelock",
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.internal.cleanup",
+                "io.reactivelock.fencing.internal.locking",
                 "io.reactivelock.fencing.internal.turns",
                 "javax.transaction.xa",
                 "reactor..",
@@ -227,7 +232,7 @@ class HouseRulesTest {
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.postgresql..");
         Stream.of(RULES).forEach(HouseRulesTest::protocolNeedsOnly);
-        protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql");
+        protocolNeedsOnly("io.reactivelock.fencing.internal.postgresql", "io.reactivelock.fencing.postgresql.internal");
         protocolNeedsOnly("io.reactivelock.fencing.internal.mysql", "io.reactivelock.fencing.mysql.internal");
         needsOnly(
                 in("io.reactivelock.fencing.r2dbc.."),
@@ -327,15 +332,17 @@ class HouseRulesTest {
                 .check(classes);
     }
 
-    /** Checks a package of the protocol. The types that both dialects share, such as FenceCall, are in "postgresql". */
+    /** Checks a package of the protocol. Both dialects accept RowFence, which is in "postgresql". */
     private static void protocolNeedsOnly(String own, String... further) {
         Stream<String> shared = Stream.of(
                 own,
                 "io.reactivelock",
                 "io.reactivelock.fencing",
                 "io.reactivelock.fencing.internal.cleanup",
+                "io.reactivelock.fencing.internal.dialects",
+                "io.reactivelock.fencing.internal.locking",
                 "io.reactivelock.fencing.internal.turns",
-                "io.reactivelock.fencing.postgresql..",
+                "io.reactivelock.fencing.postgresql",
                 "io.reactivelock.sql.internal..",
                 "reactor..",
                 "org.reactivestreams..");

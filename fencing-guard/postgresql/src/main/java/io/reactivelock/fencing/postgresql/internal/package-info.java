@@ -1,6 +1,6 @@
 /**
- * The schema, the SQL, the argument checks and the error translation of the guard for PostgreSQL, for any driver. Start
- * with {@code PostgresFence}, which builds each call. This package is not API: it changes without notice.
+ * Loads the guard's script for PostgreSQL, and validates the names that it can store. The calls of its routines are in
+ * {@code io.reactivelock.fencing.internal.postgresql}. This package is not API: it changes without notice.
  */
 @NullMarked
 package io.reactivelock.fencing.postgresql.internal;

@@ -267,7 +267,7 @@ public final class Advances {
     }
 
     /** Advances the due tokens on a session, without a transaction behind them. */
-    public Mono<Void> commitDue(MonitoredSession<?> session, SortedMap<String, FencingToken> tokens) {
+    Mono<Void> commitDue(MonitoredSession<?> session, SortedMap<String, FencingToken> tokens) {
         return send(session, tokens, Mode.DURABLE, due -> alone(session, due.tokens(), (resource, token) -> {}));
     }
 

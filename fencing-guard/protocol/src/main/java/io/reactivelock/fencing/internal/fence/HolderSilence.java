@@ -20,7 +20,7 @@ import java.util.List;
  * @param limit the idle time after which the server ends the transaction
  * @param signs the maximum number of keep-alives; 0 if the lease outlasts the idle timeout of the options
  */
-public record HolderSilence(Duration limit, long signs) {
+record HolderSilence(Duration limit, long signs) {
     /** Garbage collection or a slow network can cause shorter gaps, so they do not count as a pause. */
     private static final Duration SHORTEST = Duration.ofSeconds(1);
 
@@ -33,7 +33,7 @@ public record HolderSilence(Duration limit, long signs) {
      * @param options the options, with the idle timeout as the upper bound
      * @return the allowed idle time
      */
-    public static HolderSilence of(Duration remaining, FencingGuardOptions options) {
+    static HolderSilence of(Duration remaining, FencingGuardOptions options) {
         Duration longest = options.idleInTransactionTimeout();
         Duration limit = remaining.compareTo(SHORTEST) < 0 ? SHORTEST : remaining;
         return limit.compareTo(longest) < 0
@@ -42,7 +42,7 @@ public record HolderSilence(Duration limit, long signs) {
     }
 
     /** {@return the time between two keep-alives} */
-    public Duration interval() {
+    Duration interval() {
         return limit.dividedBy(SIGNS_WITHIN_LIMIT);
     }
 
@@ -52,7 +52,7 @@ public record HolderSilence(Duration limit, long signs) {
      * @param check a check whose last parameter is the idle timeout in milliseconds
      * @return the call to send instead of the check
      */
-    public FenceCall in(FenceCall check) {
+    FenceCall in(FenceCall check) {
         List<Object> parameters = new ArrayList<>(check.parameters());
         parameters.set(parameters.size() - 1, (int) limit.toMillis());
         return new FenceCall(check.what(), check.sql(), check.first(), parameters);

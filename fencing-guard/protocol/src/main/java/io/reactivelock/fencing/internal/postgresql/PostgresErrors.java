@@ -182,7 +182,7 @@ public final class PostgresErrors {
      * @param error the rejection
      * @return a transient copy of a guard's exception; an error of the user's work unchanged
      */
-    public static Throwable ofDiscarded(Throwable error) {
+    static Throwable ofDiscarded(Throwable error) {
         return error instanceof FencingGuardException
                 ? new FencingGuardException(Kind.TRANSIENT, String.valueOf(error.getMessage()), error.getCause())
                 : error;

@@ -159,7 +159,7 @@ public final class PostgresFence {
      * @param operation the operation id, chosen by the caller
      * @return the call; its result is one row with a boolean: true to run the operation, false if it is already done
      */
-    public FenceCall checkOnce(String resource, FencingToken token, String operation) {
+    FenceCall checkOnce(String resource, FencingToken token, String operation) {
         FenceArguments.require(resource, token);
         PostgresNames.requireName("operation", operation);
         return new FenceCall(
@@ -256,7 +256,7 @@ public final class PostgresFence {
     /**
      * {@return a statement that fails outside a transaction} It serves drivers that do not track the transaction state.
      */
-    public static String stillOpen() {
+    static String stillOpen() {
         return FenceSql.STILL_OPEN;
     }
 
@@ -349,7 +349,7 @@ public final class PostgresFence {
      * @param token the holder's fencing token
      * @return the call; its result is one row without a value
      */
-    public FenceCall confirm(RowFence rows, String key, FencingToken token) {
+    FenceCall confirm(RowFence rows, String key, FencingToken token) {
         String resource = FenceArguments.resource(rows, key, token);
         return new FenceCall(
                 "update of resource '" + excerpt(resource) + "' with token " + token.value(),
@@ -367,7 +367,7 @@ public final class PostgresFence {
      * @param token the holder's fencing token
      * @return the call; its result is one row without a value
      */
-    public FenceCall confirm(String resource, FencingToken token) {
+    FenceCall confirm(String resource, FencingToken token) {
         FenceArguments.require(resource, token);
         return new FenceCall(
                 "update of resource '" + excerpt(resource) + "' with token " + token.value(),

@@ -1,12 +1,19 @@
 /**
- * The guard's dialect for PostgreSQL. Read {@code PostgresDialect} first. This package is not API: it changes without
- * notice.
+ * The guard's SQL and errors for PostgreSQL. The routines that compare the tokens are in
+ * {@code fencing-guard/postgresql/src/main/sql}. This package is not API: it changes without notice. Read the classes
+ * in this order:
  *
- * <p>{@code PostgresFences} serves the guard's own transactions, which lock the fence row. It validates the arguments
- * and returns the statements that begin and commit. {@code PostgresTransactionFence} serves an application's
- * transactions, which take a shared advisory lock instead, and sends their entry check and commit check.
- * {@code PostgresScript} joins these calls into one SQL string, and {@code PreparePolicy} chooses between bind
- * parameters and literals. The routines that compare the tokens are in {@code fencing-guard/postgresql/src/main/sql}.
+ * <ol>
+ *   <li>{@code OpeningRequest} builds the request that commits the due advances, begins a transaction and checks its
+ *       leases. {@code PostgresScript} joins these calls into one SQL string, and {@code PreparePolicy} chooses between
+ *       bind parameters and literals.
+ *   <li>{@code PostgresFences} serves the guard's own transactions, which lock the fence row. {@code PostgresFence}
+ *       validates the arguments and builds single calls from {@code FenceSql}, and {@code BulkAdvance} advances many
+ *       fences in batches.
+ *   <li>{@code PostgresTransactionFence} serves an application's transactions, which take a shared advisory lock
+ *       instead. {@code SessionEntry} keeps that lock across the commits of a procedure.
+ *   <li>{@code PostgresDialect} begins and ends transactions, and {@code PostgresErrors} translates SQLSTATEs.
+ * </ol>
  *
  * <p>Many steps rely on one property of PostgreSQL: an error aborts the whole transaction. A statement can therefore be
  * pipelined behind its check, and still writes nothing if that check fails.
