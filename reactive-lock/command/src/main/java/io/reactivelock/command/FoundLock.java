@@ -39,6 +39,11 @@ record FoundLock(LockOperations source, boolean isPermits, ListedLock lock) {
     /** The identity of an entry. */
     record Key(String name, boolean isPermits) {}
 
+    /** Returns whether a guard can fence its holder off, which it cannot if several may hold the name. */
+    boolean isGuarded() {
+        return source.hasGuard() && !lock.isShared();
+    }
+
     Key key() {
         return new Key(lock.name(), isPermits);
     }

@@ -126,8 +126,8 @@ final class RevokeCommand implements Command {
         LockOperations source = target.found.source();
         LockText text = new LockText(source);
         text.details(target.found).forEach(terminal.err()::println);
-        boolean fenced = source.hasGuard();
-        for (String resource : source.hasGuard() ? resources : List.<String>of()) {
+        boolean fenced = target.found.isGuarded();
+        for (String resource : fenced ? resources : List.<String>of()) {
             FencingToken fence = source.fence(resource).block();
             fenced &= fence != null;
             terminal.err().println(LockText.fenceLine(resource, fence));

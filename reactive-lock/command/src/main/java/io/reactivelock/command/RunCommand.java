@@ -66,7 +66,7 @@ final class RunCommand implements Command {
     static int run(RunOptions options, Stores stores, Inbox inbox, Terminal terminal) {
         LockBackend backend = stores.backend();
         FencingGuard guard =
-                options.request().permits().isPresent() ? null : stores.guard().orElse(null);
+                options.request().isShared() ? null : stores.guard().orElse(null);
         ClientInfo info = ClientInfo.ofThisProcess("rlock " + options.program().name());
         LockReporter reporter = LockReporter.create(backend, info);
         LockClient locks = LockClient.create(

@@ -134,11 +134,12 @@ record RunOptions(
         if (!share.matches()) {
             throw CommandFailure.usage("--permits must be N/LIMIT, such as 1/4, but was '" + text.get() + "'");
         }
-        if (arguments.text(Stores.FENCE).filter(url -> !url.isEmpty()).isPresent()) {
-            throw CommandFailure.usage(
-                    "--permits and --fence exclude each other: a fence would reject the other holders");
+        LockRequest permits = request.permits(Integer.parseInt(share.group(1)), Integer.parseInt(share.group(2)));
+        if (permits.isShared()
+                && arguments.text(Stores.FENCE).filter(url -> !url.isEmpty()).isPresent()) {
+            throw CommandFailure.usage("--fence needs a lock or all permits: a fence would reject the other holders");
         }
-        return request.permits(Integer.parseInt(share.group(1)), Integer.parseInt(share.group(2)));
+        return permits;
     }
 
     private static Program program(List<String> words) {

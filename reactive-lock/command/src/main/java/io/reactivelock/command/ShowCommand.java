@@ -53,7 +53,8 @@ final class ShowCommand implements Command {
         for (FoundLock found : entries) {
             held |= !found.lock().holds().isEmpty();
             // The exit code of a free lock must not depend on the guard's database.
-            FencingToken fence = isIdleJob ? null : found.source().fence(name).block();
+            boolean showsFence = !isIdleJob && found.isGuarded();
+            FencingToken fence = showsFence ? found.source().fence(name).block() : null;
             if (arguments.has(Main.JSON)) {
                 Map<String, @Nullable Object> fields = text.fields(found);
                 if (!isIdleJob) {
@@ -63,7 +64,7 @@ final class ShowCommand implements Command {
                 JsonLines.print(terminal.out(), fields);
             } else {
                 text.details(found).forEach(terminal.out()::println);
-                if (!isIdleJob && found.source().hasGuard()) {
+                if (showsFence) {
                     terminal.out().println(LockText.fenceLine(name, fence));
                 }
                 lastRun.map(LockText::runLines).ifPresent(lines -> lines.forEach(terminal.out()::println));

@@ -46,6 +46,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("nightly")
 @EnabledOnOs(value = OS.LINUX, disabledReason = "only Linux lets rlock find every process")
@@ -198,9 +199,10 @@ class StoresTest {
         }
     }
 
-    @Test
-    @DisplayName("D4: gets a token above a fence that is ahead of the store, also with --keep")
-    void getsATokenAboveAHigherFence() {
+    @ParameterizedTest
+    @ValueSource(strings = {"--keep=2s", "--permits=2/2"})
+    @DisplayName("D4: gets a token above a fence that is ahead of the store, also with --keep or all permits")
+    void getsATokenAboveAHigherFence(String option) {
         String redis = RedisServer.shared().uri();
         long high = Long.MAX_VALUE / 4;
         OpenStore<FencingGuard> guard = Drivers.guard(Address.parse(redis, "the test"));
@@ -208,7 +210,7 @@ class StoresTest {
                 .advance(scene.name, new FencingToken(high, new Holder(1, 1), scene.name))
                 .block(PATIENCE);
 
-        Call call = Call.run(scene.run("echo $LOCK_TOKEN >token", "-n", "--keep", "2s", "--fence", redis));
+        Call call = Call.run(scene.run("echo $LOCK_TOKEN >token", "-n", option, "--fence", redis));
 
         assertThat(call.code()).as(call.err()).isZero();
         assertThat(Long.parseLong(scene.lines("token").get(0)))
