@@ -68,15 +68,16 @@ public final class LeaseLockRegistry
      * @param template the options. Its name is the prefix, and its lease time is the default time to live. Its wait
      *     time limits the wait for a store's reply, but not the wait for another holder.
      * @return the registry
-     * @throws IllegalArgumentException if the name has more than 446 bytes, or the template requests permits
+     * @throws IllegalArgumentException if the name has more than 446 bytes, or the template is
+     *     {@linkplain LockRequest#isShared() shared}
      */
     public static LeaseLockRegistry create(LockClient locks, LockRequest template) {
         Objects.requireNonNull(locks, "locks");
         Objects.requireNonNull(template, "template");
         LockKey.requirePrefix(template.name());
-        if (template.permits().isPresent()) {
+        if (template.isShared()) {
             throw new IllegalArgumentException(
-                    "the locks of a registry are exclusive, but the template requests permits");
+                    "the locks of a registry are exclusive, but the template requests only some of the permits");
         }
         return new LeaseLockRegistry(new Acquirer(locks, template, null, null));
     }

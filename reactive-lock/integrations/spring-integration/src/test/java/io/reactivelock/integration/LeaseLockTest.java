@@ -446,6 +446,9 @@ class LeaseLockTest {
         assertThatThrownBy(() ->
                         LeaseLockRegistry.create(locks, LockRequest.of("app").permits(1, 2)))
                 .hasMessageContaining("exclusive");
+        assertThat(canTake(LeaseLockRegistry.create(locks, LockRequest.of("all").permits(2, 2))
+                        .obtain("key")))
+                .isTrue();
         Lock longest = LeaseLockRegistry.create(locks, "p".repeat(446)).obtain("\n");
         assertThat(canTake(longest)).isTrue();
     }
