@@ -10,6 +10,7 @@ import io.reactivelock.vertx.VertxLease;
 import io.reactivelock.vertx.VertxLockClient;
 import io.reactivelock.vertx.internal.EngineLeases;
 import io.vertx.core.Future;
+import io.vertx.core.internal.ContextInternal;
 import java.util.Collection;
 import java.util.Objects;
 import java.util.Queue;
@@ -31,7 +32,10 @@ final class LockCall<T> implements GuardedLocking.Locks<T> {
     private final Queue<FencingToken> tokens = new ConcurrentLinkedQueue<>();
     private final Sinks.Empty<T> lost = Sinks.empty();
     private final Work kind;
-    private volatile @Nullable VertxLease innermost;
+    private volatile @Nullable Grant innermost;
+
+    /** A lease, and the context that has its scope. */
+    private record Grant(VertxLease lease, ContextInternal context) {}
 
     enum Work {
         /** A user's future, which goes on after a loss. */
@@ -59,9 +63,12 @@ final class LockCall<T> implements GuardedLocking.Locks<T> {
         return tokens;
     }
 
-    /** Returns the lease of the last grant. */
-    VertxLease lease() {
-        return Objects.requireNonNull(innermost);
+    /** Calls a user's work in the scope of the last grant, even if the advance has ended on another context. */
+    Mono<T> run(Function<? super VertxLease, ? extends Future<T>> work) {
+        Grant grant = Objects.requireNonNull(innermost);
+        return Futures.toMono(grant.context()
+                .succeededFuture(grant.lease())
+                .compose(lease -> Objects.requireNonNull(work.apply(lease), "the work returned no future")));
     }
 
     /** A cancellation stops the work. The wait for the lock cannot be cancelled, so a later grant is released at once. */
@@ -72,15 +79,14 @@ final class LockCall<T> implements GuardedLocking.Locks<T> {
             Sinks.Empty<T> cancelled = Sinks.empty();
             Future<T> call = locks.<T>withLock(request, lease -> {
                 tokens.add(lease.token());
-                innermost = lease;
                 Lease engine = EngineLeases.of(lease);
                 LockScope scope = outer.with(engine);
-                return leases.during(
-                        lease.token(),
-                        scope,
-                        () -> Futures.start(
-                                stoppable(lease.token(), work.apply(engine).singleOrEmpty(), cancelled)
-                                        .contextWrite(scope::putInto)));
+                return leases.during(lease.token(), scope, () -> {
+                    innermost = new Grant(lease, ContextInternal.current());
+                    return Futures.start(
+                            stoppable(lease.token(), work.apply(engine).singleOrEmpty(), cancelled)
+                                    .contextWrite(scope::putInto));
+                });
             });
             return Futures.toMono(call)
                     .onErrorResume(LeaseLostException.class, this::onLoss)

@@ -19,7 +19,7 @@ import reactor.util.context.Context;
  * which has this object among its local data. A guard's call turns it into a Reactor Context. Immutable. (E23)
  *
  * @param leases the leases from the outermost to the innermost
- * @param isUnchecked whether a write ignores all of them but its own
+ * @param isUnchecked whether a write ignores all of them except its own
  */
 record LockScope(List<Lease> leases, boolean isUnchecked) {
     static final LockScope NONE = new LockScope(List.of(), false);
@@ -30,10 +30,14 @@ record LockScope(List<Lease> leases, boolean isUnchecked) {
         return locals != null && locals.get(LockScope.class) instanceof LockScope scope ? scope : NONE;
     }
 
-    /** Adds a lease. Released ones are left out, or a loop that schedules itself from its work would collect them. */
+    /**
+     * Adds a lease. It leaves out the released ones, and a lost one that the new lease replaces, because a loop that
+     * schedules itself from its work would collect them.
+     */
     LockScope with(Lease inner) {
         List<Lease> all = new ArrayList<>(leases);
-        all.removeIf(FencedLeases::isReleased);
+        all.removeIf(outer -> FencedLeases.isReleased(outer)
+                || (!outer.isValid() && outer.name().equals(inner.name())));
         all.add(inner);
         return new LockScope(all, isUnchecked);
     }
@@ -47,7 +51,7 @@ record LockScope(List<Lease> leases, boolean isUnchecked) {
         ContextInternal caller = ContextInternal.current();
         if (caller == null) {
             return Future.failedFuture(
-                    new IllegalStateException("this call needs a Vert.x context; make it in the work of a lock"));
+                    new IllegalStateException("unchecked needs a Vert.x context; call it in the work of a lock"));
         }
         ContextInternal copy = caller.duplicate(true);
         copy.getLocal(ContextInternal.LOCAL_MAP, ConcurrentHashMap::new).put(LockScope.class, this);

@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
+import reactor.core.publisher.Mono;
 
 /**
  * A runner for work that must take effect only once, such as a redelivered message, on the Vert.x PostgreSQL or MySQL
@@ -36,6 +37,9 @@ import java.util.function.Function;
  * <p>Calls start at once and cannot be cancelled. The work and the result run on the caller's context. Invalid
  * arguments throw. An error of the work rolls back and passes through, unless the connection was lost. That loss and
  * all other failures are a {@link FencingGuardException}; retry after an unknown outcome.
+ *
+ * <p>Inside a lock call of a {@link VertxFencingGuard}, the transaction checks that lease before it commits, unless
+ * {@link VertxFencingGuard#unchecked} exempts it.
  *
  * <p>The work's connection ends with the work's future, as for {@link VertxFencingGuard#write}.
  */
@@ -124,7 +128,7 @@ public final class VertxOnce {
      * @return the work's value after the commit, or empty if the operation was already done or the value is null
      */
     public <T> Future<Optional<T>> run(String operation, Function<? super SqlConnection, ? extends Future<T>> work) {
-        return Futures.start(once.<T>run(operation, Futures.work(work)).singleOptional());
+        return underLocks(once.<T>run(operation, Futures.work(work)).singleOptional());
     }
 
     /**
@@ -136,7 +140,7 @@ public final class VertxOnce {
      */
     public Future<Optional<String>> remember(
             String operation, Function<? super SqlConnection, ? extends Future<String>> work) {
-        return Futures.start(once.remember(operation, Futures.work(work)).singleOptional());
+        return underLocks(once.remember(operation, Futures.work(work)).singleOptional());
     }
 
     /**
@@ -148,7 +152,7 @@ public final class VertxOnce {
      * @return the work's value after the commit
      */
     public <T> Future<T> runWithoutId(Function<? super SqlConnection, ? extends Future<T>> work) {
-        return Futures.start(once.runWithoutId(Futures.work(work)));
+        return underLocks(once.runWithoutId(Futures.work(work)));
     }
 
     /**
@@ -170,5 +174,9 @@ public final class VertxOnce {
      */
     public Future<Long> forgetOwn(Duration age) {
         return Futures.start(once.forgetOwn(age));
+    }
+
+    private static <T> Future<T> underLocks(Mono<T> transaction) {
+        return Futures.start(transaction.contextWrite(LockScope.current()::putInto));
     }
 }

@@ -38,6 +38,7 @@ import io.vertx.sqlclient.Tuple;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
@@ -103,6 +104,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
     @EnumSource
     void everyResultArrivesOnTheCallersContext(ContextKind kind) {
         ContextInternal context = context(kind);
+        CompletableFuture<ContextInternal> ofWork = new CompletableFuture<>();
         VertxLockClient locks = VertxLockClient.create(vertx, InMemoryLockBackend.create());
 
         on(
@@ -127,13 +129,14 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
                                 LockRequest.of(resource + kind)
                                         .waitTime(PATIENCE)
                                         .leaseTime(PATIENCE),
-                                lease -> recordContext(Future.succeededFuture("work")))))));
+                                lease -> Future.succeededFuture(ofWork.complete(ContextInternal.current())))))));
 
-        assertThat(seen).hasSize(13).containsOnly(context);
+        assertThat(seen).hasSize(12).containsOnly(context);
+        assertThat(ofWork.join().unwrap()).as("the work runs on a copy").isSameAs(context.unwrap());
     }
 
     @Test
-    void worksOnTheCallersContextBehindAWrappedPool() {
+    void worksOnACopyOfTheCallersContextBehindAWrappedPool() {
         Pool wrapped = (Pool) Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {Pool.class},
@@ -154,7 +157,9 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
                                         recordContext(behind.update(resource, lease.token(), insert(), Tuple.tuple())))
                                 .compose(done -> recordContext(behind.advance(resource, Database.token(1))))));
 
-        assertThat(seen).hasSize(4).containsOnly(worker);
+        ContextInternal copy = (ContextInternal) seen.getFirst();
+        assertThat(seen).hasSize(4).containsOnly(copy);
+        assertThat(copy.unwrap()).isSameAs(worker);
         assertThat(written()).isEqualTo(2);
     }
 
@@ -171,7 +176,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         connection.close().await();
     }
 
-    /** A future carries no context, so the work names its other lease itself. */
+    /** No lock call encloses these tokens, so the work names the other one itself. */
     @Test
     void aWorkChecksASecondLeaseOnItsConnection() {
         String other = Database.resource();

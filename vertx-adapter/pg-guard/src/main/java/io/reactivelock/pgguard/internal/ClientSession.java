@@ -63,7 +63,7 @@ class ClientSession implements SqlSession<SqlConnection> {
             });
             Futures.noted(reply, sink)
                     .map(this::read)
-                    .onComplete(read -> sink.success(read), e -> sink.error(explained(e)));
+                    .onComplete(read -> sink.success(read), e -> sink.error(withNotices(explained(e))));
         });
     }
 
@@ -105,6 +105,11 @@ class ClientSession implements SqlSession<SqlConnection> {
     /** Returns the notices since the last reply. */
     List<Reply.Notice> takeNotices() {
         return List.of();
+    }
+
+    /** Adds the notices of a failed request that the protocol needs to its error. */
+    Throwable withNotices(Throwable error) {
+        return error;
     }
 
     private Throwable explained(Throwable error) {

@@ -2,6 +2,7 @@ package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.internal.session.Reply;
 import io.vertx.pgclient.PgConnection;
+import io.vertx.pgclient.PgException;
 import io.vertx.sqlclient.SqlConnectOptions;
 import io.vertx.sqlclient.SqlConnection;
 import java.util.ArrayDeque;
@@ -15,6 +16,8 @@ import reactor.util.context.Context;
 final class PgSession extends ClientSession {
     /** A call needs only the last notices before its reply, and the work's own can be endless. */
     private static final int KEPT = 100;
+
+    private static final String ALREADY_OPEN = "25001";
 
     private final Queue<Reply.Notice> notices = new ArrayDeque<>(0);
     private final @Nullable ReadyForQuery status;
@@ -42,6 +45,17 @@ final class PgSession extends ClientSession {
         List<Reply.Notice> taken = notices.isEmpty() ? List.of() : List.copyOf(notices);
         notices.clear();
         return taken;
+    }
+
+    /** The warning of a BEGIN shows that a later statement has failed in an earlier borrower's transaction. (E5) */
+    @Override
+    Throwable withNotices(Throwable error) {
+        for (Reply.Notice notice : takeNotices()) {
+            if (error instanceof PgException && ALREADY_OPEN.equals(notice.state())) {
+                error.addSuppressed(new PgException(notice.message(), "WARNING", ALREADY_OPEN, null));
+            }
+        }
+        return error;
     }
 
     /** Without its cache, the client waits for the description of each prepared statement before it sends the values. */
