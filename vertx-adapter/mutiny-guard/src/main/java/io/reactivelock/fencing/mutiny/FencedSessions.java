@@ -5,6 +5,7 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.mutiny.MutinyLease;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.mutiny.internal.Caller;
@@ -15,6 +16,8 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.hibernate.reactive.mutiny.Mutiny;
 import org.jspecify.annotations.Nullable;
@@ -129,7 +132,8 @@ public final class FencedSessions {
 
     /**
      * Acquires the lock, runs the work in a guarded transaction, commits and releases the lock. This call has the effect
-     * and the errors of {@code write} inside {@link MutinyFencingGuard#withLock}, but it saves a round trip, and on PostgreSQL a wait for the disk.
+     * and the errors of {@code write} inside {@link MutinyFencingGuard#withLock}, but it saves a round trip, and on
+     * PostgreSQL a wait for the disk.
      *
      * @param locks the client that acquires the lock
      * @param request the lock request
@@ -144,13 +148,14 @@ public final class FencedSessions {
 
     /**
      * Like {@link #lockAndWrite}, under several locks. {@link MutinyFencingGuard#lockAllAndWrite} describes how they are
-     * acquired.
+     * acquired. A nested write joins this one for any of its locks.
      *
      * @param locks the client that acquires the locks
      * @param requests 1 to 100 requests with distinct names, in any order
      * @param work the reads and changes of the transaction
      * @param <T> type of the item
      * @return the work's item, which may be null, after the commit
+     * @throws IllegalArgumentException if there is no request, there are too many, or a name is repeated
      */
     public <T> Uni<T> lockAllAndWrite(
             MutinyLockClient locks,
@@ -161,8 +166,8 @@ public final class FencedSessions {
                 locks,
                 requests,
                 inSession(body),
-                (lease, write) -> Caller.<T>ofCall(
-                        () -> joinOrRun(lease.name(), lease.token(), null, body, guard.onCallerUnderLock(write))));
+                (held, write) -> Caller.<T>ofCall(
+                        () -> joinOrRun(LockFence.tokensOf(held), null, body, guard.onCallerUnderLock(write))));
     }
 
     private <T> Uni<T> run(
@@ -172,7 +177,7 @@ public final class FencedSessions {
             Function<? super Mutiny.Session, Uni<? extends T>> work) {
         Function<Mutiny.Session, Uni<? extends T>> body = MutinyFencingGuard.decorated(work);
         Uni<T> write = guard.writeOnHandle(resource, token, operation, inSession(body));
-        return joinOrRun(resource, token, operation, body, write);
+        return joinOrRun(new TreeMap<>(Map.of(resource, token)), operation, body, write);
     }
 
     private static <T> Function<SqlConnection, Uni<? extends T>> inSession(
@@ -182,28 +187,26 @@ public final class FencedSessions {
 
     /** Runs the body in the session of an enclosing write if there is one, and otherwise subscribes to its own write. */
     private <T> Uni<T> joinOrRun(
-            String resource,
-            FencingToken token,
+            SortedMap<String, FencingToken> tokens,
             @Nullable String operation,
             Function<Mutiny.Session, Uni<? extends T>> body,
             Uni<T> write) {
         Uni<T> call = Caller.uni(caller -> caller.sessionState()
                 .flatMap(state -> Mono.deferContextual(context -> {
                     if (!state.hasTransaction()) {
-                        Map<String, FencingToken> checked = guard.checkedTokens(resource, token, context);
                         return caller.<T>work(
-                                () -> new SessionTransaction(unit, bypassesCache, ownContext(), resource, checked)
-                                        .around(write));
+                                () -> new SessionTransaction(unit, bypassesCache, ownContext(), tokens).around(write));
                     }
                     Mutiny.Session current = unit.current();
                     return operation == null
                                     && current != null
                                     && current.currentTransaction() instanceof SessionTransaction outer
-                                    && outer.hasChecked(resource, token)
-                                    && ExclusiveTransaction.covers(context, resource)
+                                    && outer.hasLocked(tokens)
+                                    && tokens.keySet().stream()
+                                            .allMatch(name -> ExclusiveTransaction.covers(context, name))
                             ? caller.<T>work(() -> current.withTransaction(
                                     joined -> Uni.createFrom().<T>deferred(() -> body.apply(current))))
-                            : Mono.<T>error(inTransaction(resource));
+                            : Mono.<T>error(inTransaction(tokens.lastKey()));
                 })));
         // gives a context to a subscriber without one, so that its next step does not run on the write's own
         return call.runSubscriptionOn(unit.contexts());

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The guarantees of {@code lockAndWrite} on PostgreSQL, whichever route its advance takes. */
+/** The guarantees of {@code lockAndWrite} on PostgreSQL, whose advance travels with {@code BEGIN}. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 abstract class AdvanceAheadContract {
@@ -44,17 +44,12 @@ abstract class AdvanceAheadContract {
         return stock.options().setCachePreparedStatements(true);
     }
 
-    /** Returns the expected {@code synchronous_commit} of an advance. */
-    String advanceSetting() {
-        return "off";
-    }
-
     @BeforeAll
     void open() {
         stock = newStock();
     }
 
-    /** Some tests terminate sessions, and the first call on a new connection advances separately. */
+    /** Each test has its own pool, because some terminate sessions. */
     @BeforeEach
     void connect() {
         guard = stock.guard(options());
@@ -81,7 +76,7 @@ abstract class AdvanceAheadContract {
         pause.resume();
         await(call);
 
-        assertThat(advances).isEqualTo(advanceSetting());
+        assertThat(advances).isEqualTo("off");
     }
 
     @Test
@@ -133,7 +128,7 @@ abstract class AdvanceAheadContract {
                         .chain(() -> text(work, "SHOW synchronous_commit"))));
 
         assertThat(setting).isEqualTo("on");
-        assertThat(List.of(stock.advances(first), stock.advances(second))).containsOnly(advanceSetting());
+        assertThat(List.of(stock.advances(first), stock.advances(second))).containsOnly("off");
         assertThat(List.of(stock.sold(first), stock.sold(second))).containsOnly(1);
     }
 
@@ -192,7 +187,7 @@ abstract class AdvanceAheadContract {
         assertThat(stock.sold(inner)).isZero();
         assertThat(stock.advances(inner))
                 .as("one advance, because a new grant cannot help")
-                .isEqualTo(advanceSetting());
+                .isEqualTo("off");
     }
 
     @Test
@@ -244,7 +239,6 @@ abstract class AdvanceAheadContract {
         assertThat(stock.sold(name)).isOne();
     }
 
-    /** {@code withLock} and {@code write} send the statements that the last release sends for {@code lockAndWrite}. */
     @Test
     void losesNoUpdateBesideHoldersThatAdvanceSeparately() { // E1
         String name = stock.newItem();

@@ -325,16 +325,77 @@ abstract class MutinyGuardContract {
                 .isLessThan(successor.get());
     }
 
-    @Test
-    void aTaskThatOutlivesLockAndWriteDoesNotCheckItsLease() { // E23
-        var ofWork = await(shop.guard.lockAndWrite(
-                locks, otherRequest, connection -> Uni.createFrom().context(Uni.createFrom()::item)));
-        await(shop.guard.lockAndWrite(locks, otherRequest, connection -> sell(connection, otherSku)));
+    enum FinishedCall {
+        WITH_LOCK,
+        LOCK_AND_WRITE,
+        LOCK_ALL_AND_WRITE,
+        FAILED_WRITE
+    }
 
-        shop.guard.lockAndWrite(locks, request, this::sell).awaitUsing(ofWork).atMost(PATIENCE);
+    @ParameterizedTest
+    @EnumSource
+    void aTaskWithItsOwnLockIgnoresTheLockOfAFinishedCall(FinishedCall form) { // E23
+        CompletableFuture<io.smallrye.mutiny.Context> kept = new CompletableFuture<>();
+        Uni<Boolean> keep = Uni.createFrom().context(context -> Uni.createFrom().item(kept.complete(context)));
+        await(
+                switch (form) {
+                    case WITH_LOCK -> shop.guard.<Boolean>withLock(locks, otherRequest, lease -> keep);
+                    case LOCK_AND_WRITE -> shop.guard.<Boolean>lockAndWrite(locks, otherRequest, connection -> keep);
+                    case LOCK_ALL_AND_WRITE ->
+                        shop.guard.<Boolean>lockAllAndWrite(
+                                locks, List.of(otherRequest, otherRequest.name("order:" + sku)), connection -> keep);
+                    case FAILED_WRITE ->
+                        shop.guard
+                                .<Boolean>lockAndWrite(
+                                        locks,
+                                        otherRequest,
+                                        connection -> keep.onItem().failWith(() -> new ArithmeticException()))
+                                .onFailure(ArithmeticException.class)
+                                .recoverWithNull();
+                });
+        Uni<Object> nextHolder = Uni.createFrom()
+                .completionStage(() -> shop.guard
+                        .<Object>lockAndWrite(locks, otherRequest, connection -> sell(connection, otherSku))
+                        .subscribeAsCompletionStage());
+        await(nextHolder);
 
-        assertThat(MutinyLease.current(ofWork, otherRequest.name())).isPresent();
+        shop.guard
+                .lockAndWrite(locks, request, connection -> sell(connection).call(() -> nextHolder))
+                .awaitUsing(kept.join())
+                .atMost(PATIENCE);
+
+        assertThat(MutinyLease.current(kept.join(), otherRequest.name())).isPresent();
         assertThat(sold()).isOne();
+        assertThat(sold(otherSku)).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void onlyAnUncheckedWriteSurvivesATakeoverOfItsEnclosingLock(Client client) { // E23
+        Uni<Object> sale = locked(lease -> write(client, lease, Supplier::get));
+        Uni<Object> call = shop.guard.withLock(
+                locks,
+                otherRequest,
+                outer -> shop.guard
+                        .advance(outer.name(), later(outer))
+                        .chain(() -> sale.plug(MutinyFencingGuard::unchecked))
+                        .chain(() -> sale));
+
+        assertThatThrownBy(() -> await(shop.request(() -> call)))
+                .isInstanceOfSatisfying(
+                        StaleTokenException.class,
+                        stale -> assertThat(stale.resource()).isEqualTo(otherRequest.name()));
+        assertThat(sold()).isOne();
+    }
+
+    @Test
+    void anUncheckedWriteStillChecksItsOwnToken() { // E1
+        Uni<Object> sale = locked(lease -> shop.guard
+                .advance(lease.name(), later(lease))
+                .chain(() -> MutinyFencingGuard.unchecked(shop.guard.write(lease, this::sell))));
+
+        assertThatThrownBy(() -> await(sale)).isInstanceOf(StaleTokenException.class);
+        assertThat(sold()).isZero();
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import java.time.Duration;
 import java.util.Collections;
+import java.util.List;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterAll;
@@ -92,6 +93,18 @@ class NestedCallsTest {
         assertThatThrownBy(() -> run(reentrant)).hasMessageContaining(RELEASED_EARLY);
         assertThatThrownBy(() -> run(joining)).hasMessageContaining("opens its own transaction");
         assertThat(sold()).isZero();
+    }
+
+    @Test
+    void aNestedWriteJoinsLockAllAndWriteForEachOfItsLocks() {
+        run(shop.sessions.lockAllAndWrite(
+                locks,
+                List.of(item, order),
+                outer -> write(item, this::sell)
+                        .chain(() -> write(order, this::sell))
+                        .chain(() -> shop.sessions.lockAllAndWrite(locks, List.of(order, item), inner -> sell()))));
+
+        assertThat(sold()).isEqualTo(3);
     }
 
     @Test
