@@ -10,11 +10,13 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.internal.fence.Advances;
 import io.reactivelock.fencing.r2dbc.Database;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.Savepoint;
 import java.sql.Statement;
 import java.time.Duration;
 import java.util.Map;
@@ -129,6 +131,48 @@ class OpeningRequestTest {
         });
 
         assertThat(commits()).isEqualTo("advance on");
+    }
+
+    @Test
+    void theWorkOfTheGuardsWriteCanSetSavepoints() throws SQLException {
+        blocking.withLock(
+                REQUEST,
+                lease -> guard.write("a", lease.token(), tx -> {
+                    Savepoint start = tx.setSavepoint();
+                    FenceTable.run(tx, WRITE);
+                    tx.rollback(start);
+                    return FenceTable.run(tx, WRITE);
+                }));
+
+        assertThat(database.number("SELECT count(*) FROM log")).isOne();
+    }
+
+    @Test
+    void aReadFromAReplicaMakesLaterAdvancesWaitForTheDisk() throws SQLException { // E24
+        recordCommits();
+
+        blocking.runWithLock(REQUEST, lease -> {
+            writeInTransaction();
+            Advances.noteReplicaRead("a", lease.token());
+        });
+        blocking.runWithLock(REQUEST, lease -> writeInTransaction());
+
+        assertThat(commits()).isEqualTo("advance off, write on, advance on, write on");
+    }
+
+    @Test
+    void anOvertakenReaderCannotWriteAndCommitInOneString() { // E2
+        assertThatThrownBy(() -> blocking.runWithLock(REQUEST.permits(1, 2), reader -> {
+                    guard.advance("a", Database.token(reader.token().value() + 1))
+                            .block(PATIENCE);
+                    try (Connection connection = guard.dataSource().getConnection()) {
+                        connection.setAutoCommit(false);
+                        FenceTable.run(connection, "SELECT 1", WRITE + "; COMMIT");
+                    }
+                }))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(database.number("SELECT count(*) FROM log")).isZero();
     }
 
     /** The driver's connection can end the checked transaction unseen, which lets a successor advance. */

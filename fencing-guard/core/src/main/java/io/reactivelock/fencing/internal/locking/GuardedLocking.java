@@ -2,6 +2,7 @@ package io.reactivelock.fencing.internal.locking;
 
 import static io.reactivelock.fencing.FencingGuardException.excerpt;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLostException;
 import io.reactivelock.LockClient;
@@ -205,8 +206,7 @@ public final class GuardedLocking<T> {
                 Lease lease = held.get(i);
                 LockFence fence = steps.get(i).fence();
                 if (fence != null && fence.needsAdvance(lease)) {
-                    // A nested call may join a transaction, so that none would open for it.
-                    boolean isDue = beginsWithTransaction && !lease.isReentry() && !KnownTokens.isShared(lease.token());
+                    boolean isDue = beginsWithTransaction && canBeDue(lease);
                     (isDue ? later : now)
                             .computeIfAbsent(fence, first -> new ArrayList<>(1))
                             .add(lease);
@@ -247,6 +247,15 @@ public final class GuardedLocking<T> {
             }
             return GrantRetry.asRepeatable(error);
         }
+    }
+
+    /**
+     * Returns whether a transaction can carry the advance of a lease. A nested call may join a transaction, so that none
+     * opens for it. The record of an advance is found by its token's lock name, which an application's own lease can lack.
+     */
+    public static boolean canBeDue(Lease lease) {
+        FencingToken token = lease.token();
+        return !lease.isReentry() && lease.name().equals(token.lock()) && !KnownTokens.isShared(token);
     }
 
     /** Fails if one of the leases is lost. It completes at once while all are valid. */

@@ -45,7 +45,7 @@ public final class Advances {
     private final GuardObservation observation;
     private final Consumer<FencingToken> onAccepted;
 
-    /** Set once a lease has needed a second pool, whose query costs more than the flush. */
+    /** Set once a lease has needed a second pool or a replica, which costs more than the flush. */
     private volatile boolean flushesAlways;
 
     /** What a session may do about a token that has no record at its location. */
@@ -199,12 +199,25 @@ public final class Advances {
 
     /** Fails if a pool has lost the token's unflushed advance. */
     private static Mono<Void> requireUnflushed(String resource, FencingToken token) {
-        TokenState state = KnownTokens.find(resource, token);
-        return Flux.fromIterable(state == null ? List.of() : state.advances())
-                .filter(Advance::isUnflushed)
-                .mapNotNull(advance -> advance.guard() instanceof FencedLeases<?> first ? first.advances() : null)
+        return Flux.fromIterable(unflushedBy(resource, token))
                 .concatMap(first -> first.requireCurrent(resource, token))
                 .then();
+    }
+
+    /** Notes that a holder waits for its token at a replica, which receives an advance only after its flush. */
+    public static void noteReplicaRead(String resource, FencingToken token) {
+        unflushedBy(resource, token).forEach(first -> first.flushesAlways = true);
+    }
+
+    private static List<Advances> unflushedBy(String resource, FencingToken token) {
+        List<Advances> guards = new ArrayList<>(1);
+        TokenState state = KnownTokens.find(resource, token);
+        for (Advance advance : state == null ? List.<Advance>of() : state.advances()) {
+            if (advance.isUnflushed() && advance.guard() instanceof FencedLeases<?> first) {
+                guards.add(first.advances());
+            }
+        }
+        return guards;
     }
 
     /** Bypasses the pool if it can, because the caller's transaction may hold its last connection. */

@@ -232,9 +232,11 @@ public final class FencedLeases<C> {
     /**
      * Adds the checks of an application's transaction to one that has no token of its own, such as that of
      * {@code Once}. The plan sets its own isolation level, so the due advances precede it in a request of their own.
+     * It skips a lease that is only fenced elsewhere, because this database may have no fences.
      */
     private GuardTransaction.Plan checking(GuardTransaction.Plan plan, ContextView context) {
-        SortedMap<String, FencingToken> tokens = ofApplication(context, state -> true);
+        SortedMap<String, FencingToken> tokens =
+                ofApplication(context, state -> state.hasAdvance(advance -> advance.isIn(pool())));
         if (tokens.isEmpty()) {
             return plan;
         }

@@ -53,9 +53,11 @@ record GuardedCall(
                     .toList();
             boolean opens = guards.stream().flatMap(Optional::stream).allMatch(opensFor);
             Function<List<Lease>, Publisher<Object>> work = held -> {
-                hasRun.set(() -> IntStream.range(0, held.size())
-                        .noneMatch(i ->
-                                steps.get(i).fence() instanceof LockFence fence && fence.needsAdvance(held.get(i))));
+                hasRun.set(() -> !opens
+                        || IntStream.range(0, held.size())
+                                .filter(i -> GuardedLocking.canBeDue(held.get(i)))
+                                .noneMatch(i -> steps.get(i).fence() instanceof LockFence fence
+                                        && fence.needsAdvance(held.get(i))));
                 return HAS_R2DBC && held.stream().anyMatch(Lease::isReentry)
                         ? checkNestedCalls(guards, held).thenMany(Flux.defer(method))
                         : method.get();
