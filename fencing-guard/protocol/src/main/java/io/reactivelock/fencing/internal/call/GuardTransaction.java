@@ -42,6 +42,7 @@ public final class GuardTransaction<C> {
     private @Nullable Sql statementBeforeCommit;
     private Mono<Void> cleanUp = Mono.empty();
     private boolean hasFailedWork;
+    private boolean hasBeenIdle;
     private boolean translatesConnectionLoss;
 
     /**
@@ -134,6 +135,11 @@ public final class GuardTransaction<C> {
     /** Rejects the work's SQL before it is sent, if it obviously commits or rolls back. */
     public void rejectTransactionControl() {
         rejectsTransactionControl = true;
+    }
+
+    /** Returns whether the session was idle when the commit began. The test of its connection then counts as a use. */
+    public boolean hasBeenIdle() {
+        return hasBeenIdle;
     }
 
     /** Records whether the limit for each lock wait of this transaction is known to equal the guard's lock timeout. */
@@ -248,6 +254,7 @@ public final class GuardTransaction<C> {
      * error, whereas a COMMIT without a reply has an unknown outcome. (E9)
      */
     private Mono<?> commit() {
+        hasBeenIdle = !monitored.isRecentlyUsed();
         Mono<Boolean> isConnected = canceller
                 .end()
                 .then(monitored.pendingCalls.during(monitored.session().isConnected()));
