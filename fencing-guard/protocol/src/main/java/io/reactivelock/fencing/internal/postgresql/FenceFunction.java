@@ -36,7 +36,7 @@ enum FenceFunction {
     REMEMBER("text", "text", "text"),
     SHARE("text", "int8", "bool"),
     STILL_PASSED(Routine.PROCEDURE),
-    TRY_ADVANCE_2(Routine.SHARED, "text", "int8", "text");
+    TRY_ADVANCE("text", "int8", "text");
 
     /** The script explains which routines have the schema version in their names. */
     private enum Routine {

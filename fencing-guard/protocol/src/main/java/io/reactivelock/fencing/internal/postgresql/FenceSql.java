@@ -37,7 +37,7 @@ final class FenceSql {
     static final String ADVANCE_SOME = "WITH RECURSIVE step (place, passed) AS (SELECT 0, "
             + limitLockWaits(parameter(4, "int4::pg_catalog.text"))
             + " UNION ALL SELECT place OPERATOR(pg_catalog.+) 1, "
-            + FenceFunction.TRY_ADVANCE_2.on(next(1, "text[]"), next(2, "int8[]"), next(3, "text[]"))
+            + FenceFunction.TRY_ADVANCE.on(next(1, "text[]"), next(2, "int8[]"), next(3, "text[]"))
             + " FROM step WHERE passed AND place OPERATOR(pg_catalog.<) pg_catalog.cardinality("
             + parameter(1, "text[]") + ")) SELECT pg_catalog.max(place)::pg_catalog.int8 FROM step WHERE passed";
 
