@@ -71,8 +71,8 @@ final class TcpConnection implements TcpFaults {
     }
 
     @Override
-    public void swallowRequests() {
-        requests.forwardOnly(0);
+    public void forwardOnlyRequestBytes(long bytes) {
+        requests.forwardOnly(bytes);
     }
 
     @Override

@@ -16,7 +16,16 @@ public interface TcpFaults {
     }
 
     /** Drops all requests; the connection stays open. */
-    void swallowRequests();
+    default void swallowRequests() {
+        forwardOnlyRequestBytes(0);
+    }
+
+    /**
+     * Forwards this many request bytes and drops the rest; the connection stays open.
+     *
+     * @param bytes 0 or more
+     */
+    void forwardOnlyRequestBytes(long bytes);
 
     /**
      * Forwards this many reply bytes and drops the rest; the connection stays open.

@@ -206,8 +206,8 @@ public final class TcpProxy implements TcpFaults, AutoCloseable {
     }
 
     @Override
-    public void swallowRequests() {
-        lasting(TcpConnection::swallowRequests);
+    public void forwardOnlyRequestBytes(long bytes) {
+        lasting(connection -> connection.forwardOnlyRequestBytes(bytes));
     }
 
     @Override
