@@ -116,7 +116,7 @@ public abstract class BulkAdvanceContract<D extends GuardDatabase> extends Guard
 
         @Test
         void keepsNoKeyWhileItWaitsForAFirstAdvance() { // E15
-            String advance = "SELECT fencing_guard_advance_v1('" + a + "', %d, '" + first.holder() + "', 60000)";
+            String advance = "SELECT fencing_guard_advance('" + a + "', %d, '" + first.holder() + "', 60000)";
             GuardSession other = begin(READ_COMMITTED);
             await(other.run(advance.formatted(31)));
             Mono<Void> waiting = start(guard.advance(Map.of(a, first, b, first)));

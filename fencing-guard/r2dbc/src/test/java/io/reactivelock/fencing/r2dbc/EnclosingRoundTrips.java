@@ -42,7 +42,7 @@ public record EnclosingRoundTrips(TcpProxy proxy, Function<Lease, Mono<?>> advan
             if (count == 1) {
                 alone = trips;
             } else {
-                assertThat(trips).describedAs("under %s locks", count).isBetween(alone + 1, alone + 2);
+                assertThat(trips).describedAs("under %s locks", count).isBetween(alone, alone + 2);
             }
         }
     }

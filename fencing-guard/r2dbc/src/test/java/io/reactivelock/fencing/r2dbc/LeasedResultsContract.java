@@ -17,6 +17,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.r2dbc.internal.CheckedConnections;
+import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
@@ -48,9 +49,9 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
 
     private final R2dbcSubject subject = (R2dbcSubject) opened(database, database.host(), database.port(), 2, Map.of());
     private final CheckedConnections checked = new CheckedConnections(subject.pool(), context -> null);
-    private final ForgetfulBackend backend = new ForgetfulBackend(true);
-    private final LockClient locks = LockClient.create(backend);
-    private final LockRequest request =
+    final ForgetfulBackend backend = new ForgetfulBackend(true);
+    final LockClient locks = LockClient.create(backend);
+    final LockRequest request =
             LockRequest.of(resource).leaseTime(Duration.ofHours(1)).renewalInterval(Duration.ofMillis(50));
 
     private int baseRows = 1;
@@ -325,33 +326,6 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
     }
 
     @Test
-    void beginsNoCommitOfAGuardedWriteWhoseLastCheckOutlastsTheLease() {
-        TcpProxy proxy = proxy();
-        R2dbcSubject distant = (R2dbcSubject) behind(proxy, 1);
-        CheckedConnections fenced = new CheckedConnections(distant.pool(), context -> null);
-        Sinks.One<Long> beforeCheck = Sinks.one();
-        String other = Database.resource();
-        await(guard.advance(other, first));
-        Mono<Void> write = distant.write(
-                other,
-                first,
-                session -> insert(session).doOnSuccess(inserted -> {
-                    proxy.holdReplies();
-                    beforeCheck.tryEmitValue(proxy.replyBytes());
-                }));
-        Mono<?> call = start(distant.guard().withLock(locks, request, lease -> write));
-        await(Mono.firstWithSignal(beforeCheck.asMono().flatMap(bytes -> proxy.whenReplyBytes(bytes + 1)), call));
-
-        backend.held.clear();
-        assertThat(failure(call)).isInstanceOf(LeaseLostException.class);
-        proxy.releaseReplies();
-
-        // The pool has one connection, so this loan follows the end of the write.
-        await(fenced.create(distant.pool().create()).flatMap(connection -> Mono.from(connection.close())));
-        assertThat(written()).isZero();
-    }
-
-    @Test
     void continuesATransactionThatHasBegunBeforeTheLoan() {
         Connection bare = ((R2dbcSubject.R2dbcSession) connect(subject)).connection();
         await(Mono.from(bare.beginTransaction()));
@@ -526,6 +500,40 @@ abstract class LeasedResultsContract<D extends GuardDatabase> extends GuardContr
     abstract static class OnPostgres extends LeasedResultsContract<Database> {
         OnPostgres(GuardPair<Database> pair) {
             super(pair);
+        }
+
+        /** Only the check of a shared lease follows the work. MySQL sends it in one call with the commit. */
+        @Test
+        void beginsNoCommitOfAGuardedWriteWhoseLastCheckOutlastsTheLease() {
+            TcpProxy proxy = proxy();
+            R2dbcSubject distant = (R2dbcSubject) behind(proxy, 1);
+            CheckedConnections fenced = new CheckedConnections(distant.pool(), context -> null);
+            Sinks.One<Long> beforeCheck = Sinks.one();
+            String other = Database.resource();
+            await(guard.advance(other, first));
+            Mono<Void> write = distant.write(
+                    other,
+                    first,
+                    session -> insert(session).doOnSuccess(inserted -> {
+                        proxy.holdReplies();
+                        beforeCheck.tryEmitValue(proxy.replyBytes());
+                    }));
+            LockClient semaphores = LockClient.create(InMemoryLockBackend.create());
+            Mono<?> call = start(distant.guard()
+                    .withLock(
+                            semaphores,
+                            FencedPool.request(Database.resource()).permits(1, 2),
+                            permit -> distant.guard().withLock(locks, request, lease -> write)));
+            await(Mono.firstWithSignal(beforeCheck.asMono().flatMap(bytes -> proxy.whenReplyBytes(bytes + 1)), call));
+
+            backend.held.clear();
+            assertThat(failure(call)).isInstanceOf(LeaseLostException.class);
+            proxy.releaseReplies();
+
+            // The pool has one connection, so this loan follows the end of the write.
+            await(fenced.create(distant.pool().create()).flatMap(connection -> Mono.from(connection.close())));
+            assertThat(written()).isZero();
+            await(semaphores.close());
         }
 
         @Test

@@ -176,7 +176,7 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
         return "SELECT amount FROM balance WHERE resource = '" + resource + "'";
     }
 
-    /** Adds the tests of PostgreSQL, where the transaction advances the fence. */
+    /** Adds the tests of PostgreSQL, where the advance travels with BEGIN. */
     public abstract static class OnPostgres extends LockAndWriteContract<Database> {
 
         protected OnPostgres(GuardPair<Database> pair) {
@@ -184,14 +184,16 @@ public abstract class LockAndWriteContract<D extends GuardDatabase> extends Guar
         }
 
         @Test
-        void advancesInTheTransactionOfTheWork() { // E2
-            await(guard.lockAndWrite(locks, request, this::addOne));
-            await(guard.lockAndWrite(locks, request, this::addOne));
+        void commitsTheAdvanceBeforeTheWorkAndKeepsItAfterARollback() { // E2
+            Sinks.Empty<Void> end = Sinks.empty();
+            Mono<String> sale = open(work -> guard.lockAndWrite(locks, request, work), end);
+            assertThat(database.highest(resource)).isOne();
 
-            assertThat(database.number("SELECT count(DISTINCT xmin::text) FROM (SELECT xmin, resource FROM balance"
-                            + " UNION ALL SELECT xmin, resource FROM fencing_guard) AS both_rows WHERE resource = '"
-                            + resource + "'"))
-                    .isOne();
+            end.tryEmitError(new IllegalStateException("sold out"));
+
+            assertThat(failure(sale)).hasMessage("sold out");
+            assertThat(written()).isZero();
+            assertThat(database.highest(resource)).isOne();
         }
 
         @Test

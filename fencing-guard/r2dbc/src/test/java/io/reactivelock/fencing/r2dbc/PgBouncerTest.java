@@ -10,6 +10,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.fencing.r2dbc.tools.TransactionLock;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PgBouncer;
@@ -17,6 +18,7 @@ import io.reactivelock.testservers.PgBouncerExtension;
 import io.reactivelock.testservers.PostgresExtension;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -106,6 +108,40 @@ class PgBouncerTest {
 
         assertThat(database.number("SELECT count(*) FROM log")).isEqualTo(100);
         locks.close().then(pool.close()).block(PATIENCE);
+    }
+
+    /** The opening request has two transactions, and the pooler must not give its session away between them. */
+    @Test
+    void openingRequestsLoseNoUpdateInTransactionPooling() { // E2
+        int port = start("transaction");
+        ConnectionPool connections =
+                Database.pool(database.factory("127.0.0.1", port, Map.of("preparedStatementCacheQueries", 0)), 6);
+        FencedPool pool = FencedPool.of(connections);
+        LockClient locks = LockClient.create(InMemoryLockBackend.create());
+        database.execute("INSERT INTO balance SELECT i, 0, 0 FROM generate_series(0, 5) AS i");
+
+        Flux.range(0, 120)
+                .flatMap(
+                        i -> {
+                            LockRequest request = FencedPool.request(Integer.toString(i / 2 % 6));
+                            String row = " WHERE resource = '" + request.name() + "'";
+                            Function<Connection, Mono<Void>> addOne =
+                                    it -> Database.query(it, "SELECT amount FROM balance" + row)
+                                            .single()
+                                            .flatMap(amount -> Database.run(
+                                                    it, "UPDATE balance SET amount = " + (amount + 1) + row));
+                            return i % 2 == 0
+                                    ? pool.guard().lockAndWrite(locks, request, addOne)
+                                    : locks.withLock(request, lease -> {
+                                        LockFence.of(pool.guard()).markDue(lease);
+                                        return pool.inTransaction(lease, addOne);
+                                    });
+                        },
+                        12)
+                .blockLast(PATIENCE);
+
+        assertThat(database.numbers("SELECT amount FROM balance")).hasSize(6).containsOnly(20L);
+        locks.close().then(connections.close()).block(PATIENCE);
     }
 
     /** PgBouncer forwards a cancel to the server session that the waiter has at that moment. */

@@ -71,11 +71,6 @@ public abstract class SeveralLocksContract {
 
     protected abstract boolean isPostgres();
 
-    /** Returns whether the fences of a call advance in the work's own transaction, as far as the database allows. */
-    protected boolean commitsOnce() {
-        return true;
-    }
-
     @BeforeEach
     void startWithAClient() {
         run = UUID.randomUUID().toString();
@@ -131,12 +126,10 @@ public abstract class SeveralLocksContract {
             String ofRun = " WHERE resource LIKE '" + run + "%'";
             assertThat(number("SELECT count(*) FROM (SELECT xmin::text FROM fencing_guard" + ofRun
                             + " UNION SELECT xmin::text FROM log" + ofRun + ") AS transactions"))
-                    .isEqualTo(commitsOnce() ? 1 : 2);
+                    .isEqualTo(2);
         } else {
             call(5, tx -> Mono.empty()).block(PATIENCE);
-            // Each advance commits, but the first one of a known name can share the work's commit.
-            assertThat(commitsBetweenTwoCallsOnOneSession(hasKnownNames))
-                    .isBetween(1L, hasKnownNames && commitsOnce() ? 5L : 6L);
+            assertThat(commitsBetweenTwoCallsOnOneSession(hasKnownNames)).isBetween(1L, 6L);
         }
     }
 

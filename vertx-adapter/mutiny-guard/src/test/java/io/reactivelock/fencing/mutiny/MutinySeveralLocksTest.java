@@ -125,10 +125,5 @@ class MutinySeveralLocksTest {
         protected boolean isPostgres() {
             return shop.database instanceof PgConnectOptions;
         }
-
-        @Override
-        protected boolean commitsOnce() {
-            return false;
-        }
     }
 }

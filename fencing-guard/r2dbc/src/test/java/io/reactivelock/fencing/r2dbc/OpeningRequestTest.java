@@ -1,23 +1,30 @@
 package io.reactivelock.fencing.r2dbc;
 
 import static io.reactivelock.Waiting.PATIENCE;
+import static io.reactivelock.Waiting.get;
+import static io.reactivelock.fencing.r2dbc.FencedPool.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
-import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PgBouncer;
 import io.reactivelock.testservers.PgBouncerExtension;
+import io.reactivelock.testservers.TcpProxy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -29,14 +36,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
-/**
- * From its second call on, {@code lockAndWrite} sends BEGIN and its check as one request with literals. That check is a
- * function, and a procedure once the function has succeeded on the connection.
- */
+/** {@code lockAndWrite} sends its advance, BEGIN and its check as one request with literals. */
 @Tag("full")
-class OneRequestTest extends EntryFixture {
-    private static final String ONE_REQUEST = "BEGIN; SELECT ";
-    private static final String PROCEDURE = "BEGIN; CALL ";
+class OpeningRequestTest extends EntryFixture {
+    private static final String OPENING_REQUEST = "(?s)BEGIN .*advance.*; COMMIT; BEGIN; .*lock.*";
 
     private final ConnectionPool pool = database.pool(1);
     private final R2dbcFencingGuard guard =
@@ -48,9 +51,12 @@ class OneRequestTest extends EntryFixture {
     void install() {
         GuardVersion.SIXTH.start(database);
         database.execute("""
-                CREATE TABLE request AS SELECT '' AS sql;
+                CREATE TABLE request AS SELECT '' AS sql, '' AS isolation;
                 CREATE FUNCTION record() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT
-                    AS 'BEGIN UPDATE request SET sql = current_query(); RETURN NULL; END';
+                    AS $$BEGIN
+                        UPDATE request SET sql = current_query(), isolation = current_setting('transaction_isolation');
+                        RETURN NULL;
+                    END$$;
                 CREATE TRIGGER record AFTER INSERT OR UPDATE ON fencing_guard EXECUTE FUNCTION record()""");
     }
 
@@ -97,7 +103,7 @@ class OneRequestTest extends EntryFixture {
                 "é€😀",
                 "fencing_guard",
                 "12")) {
-            assertThat(locked(name, "TABLE request")).startsWith(PROCEDURE);
+            assertThat(locked(name, "SELECT sql FROM request")).matches(OPENING_REQUEST);
             assertThat(guard.highestToken(name).blockOptional(PATIENCE))
                     .as(name)
                     .isPresent();
@@ -106,45 +112,24 @@ class OneRequestTest extends EntryFixture {
 
     @ParameterizedTest
     @CsvSource({"10min, true", "10h, false"})
-    void theProcedureKeepsOnlyAShorterIdleTimeoutOfTheSession(String own, boolean isKept) { // E13
-        startProcedure();
+    void keepsOnlyAShorterIdleTimeoutOfTheSession(String own, boolean isKept) { // E13
+        GuardVersion.CURRENT.start(database);
         unlocked(connection ->
                 text(connection, "SELECT set_config('idle_in_transaction_session_timeout', '" + own + "', false)"));
 
         assertThat(locked("c", "SHOW idle_in_transaction_session_timeout").equals(own))
                 .isEqualTo(isKept);
-        assertThat(locked("c", "TABLE request")).startsWith(PROCEDURE);
+        assertThat(locked("c", "SELECT sql FROM request")).matches(OPENING_REQUEST);
     }
 
     @Test
-    void theProcedureRefusesAboveReadCommitted() { // E7
-        startProcedure();
-        unlocked(OneRequestTest::useRepeatableRead);
-
-        assertThat(locked("c", "TABLE request")).startsWith("ROLLBACK; ");
-    }
-
-    /** The server logs each refusal of the procedure as an error. */
-    @Test
-    void aConnectionStopsCallingTheProcedureAfterARefusal() {
-        startProcedure();
-        fenceAbove("c");
-        locked("c", UNITS);
-
-        locked("c", UNITS);
-        assertThat(locked("c", "TABLE request")).startsWith(ONE_REQUEST);
-    }
-
-    @Test
-    void aSessionThatAlwaysRefusesNeverCallsTheProcedure() {
+    void onlyTheWorkRunsAtTheIsolationLevelOfTheSession() { // E7
         GuardVersion.CURRENT.start(database);
-        database.execute(
-                "DROP PROCEDURE fencing_guard3_try_enter_v1; CREATE PROCEDURE"
-                        + " fencing_guard3_try_enter_v1(text, int8, text, int, int) LANGUAGE plpgsql AS 'BEGIN ASSERT false; END'");
-        unlocked(OneRequestTest::useRepeatableRead);
-        warmUp(guard);
+        unlocked(connection ->
+                text(connection, "SELECT set_config('default_transaction_isolation', 'repeatable read', false)"));
 
-        assertThat(locked("c", UNITS)).isEqualTo("100");
+        assertThat(locked("c", "SELECT isolation || ', ' || current_setting('transaction_isolation') FROM request"))
+                .isEqualTo("read committed, repeatable read");
     }
 
     @Test
@@ -173,8 +158,7 @@ class OneRequestTest extends EntryFixture {
         ConnectionPool routed = Database.pool(route, 1);
         R2dbcFencingGuard withoutRetry = R2dbcFencingGuard.create(routed, PATIENT.grants(1));
         try {
-            warmUp(withoutRetry);
-            assertThat(locked(withoutRetry, "c", "TABLE request")).startsWith(PROCEDURE);
+            assertThat(locked(withoutRetry, "c", "SELECT sql FROM request")).matches(OPENING_REQUEST);
             fenceAbove("c");
             AtomicBoolean hasRun = new AtomicBoolean();
             Mono<Void> call = withoutRetry.lockAndWrite(
@@ -187,6 +171,74 @@ class OneRequestTest extends EntryFixture {
         }
     }
 
+    /** An advance of its own could arrive after a crash, and repeat the unflushed one of the first transaction. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aConcurrentTransactionWaitsForItAndAdvancesOnlyIfItFails(boolean fails) { // E2
+        GuardVersion.CURRENT.start(database);
+        AtomicInteger advances = new AtomicInteger();
+        FencedPool fenced = FencedPool.of(database.factory(), PATIENT.observer(new FencingGuardObserver() {
+            @Override
+            public void advanced(String resource, FencingToken token, Duration took) {
+                advances.incrementAndGet();
+            }
+        }));
+        fenced.guard().verifySchema().block(PATIENCE);
+        Lease lease = fenced.acquire(locks, request("a").tokenAbove(10));
+        Connection one = get(fenced.connect(lease));
+        Connection other = get(fenced.connect(lease));
+        Terminal earlier = open();
+        earlier.ask("BEGIN", check(10));
+        Function<Connection, Mono<Void>> sale = connection -> Database.run(connection, SELL);
+        Mono<Void> first = GuardContract.start(FencedPool.transaction(one, sale));
+        database.awaitBlocked("advance", 1);
+        String blocked = " FROM pg_stat_activity WHERE " + earlier.pid() + " = ANY (pg_blocking_pids(pid))";
+        long opening = database.number("SELECT pid::bigint" + blocked);
+
+        Mono<Void> second = GuardContract.start(FencedPool.transaction(other, sale));
+        if (fails) {
+            database.execute("SELECT pg_cancel_backend(" + opening + ")");
+            GuardContract.assertFails(first, FencingGuardException.Kind.TRANSIENT);
+        }
+        earlier.ask("COMMIT");
+
+        (fails ? second : first.then(second)).block(PATIENCE);
+        assertThat(advances).hasValue(1);
+        assertThat(earlier.ask(UNITS)).isEqualTo(fails ? "99" : "98");
+        Database.close(one, other);
+    }
+
+    /** The driver still reports auto-commit, because the reply to the earlier borrower has not arrived. */
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void commitsNoWriteOfAnEarlierBorrower(boolean hasAdvance) { // E5
+        GuardVersion.CURRENT.start(database);
+        try (TcpProxy link = TcpProxy.to(database.host(), database.port())) {
+            ConnectionPool one = Database.pool(database.factory(link.host(), link.port()), 1);
+            R2dbcFencingGuard borrowing = R2dbcFencingGuard.create(one, PATIENT);
+            Lease outer = get(locks.acquire(request("outer")).delayUntil(it -> borrowing.advance("outer", it.token())));
+            Mono<String> call = hasAdvance
+                    ? borrowing.lockAndWrite(locks, request("c"), connection -> text(connection, UNITS))
+                    : borrowing.write("b", token(10), connection -> text(connection, UNITS));
+            call.contextWrite(outer::putInto).block(PATIENCE);
+            Connection careless = get(one.create());
+            link.holdReplies();
+            long replied = link.replyBytes();
+            GuardContract.start(Database.run(careless, "BEGIN; " + SELL));
+            link.whenReplyBytes(replied + 1).block(PATIENCE);
+            GuardContract.start(Mono.from(careless.close()));
+            long requested = link.requestBytes();
+
+            Mono<String> units = GuardContract.start(call.contextWrite(outer::putInto));
+            link.whenRequestBytes(requested + 1).block(PATIENCE);
+            link.releaseReplies();
+
+            assertThat(get(units)).isEqualTo("100");
+            assertThat(open().ask(UNITS)).isEqualTo("100");
+            one.disposeLater().block(PATIENCE);
+        }
+    }
+
     @Test
     void explainsAMissingSchema() {
         unlocked(connection -> text(connection, "SELECT set_config('search_path', '', false)"));
@@ -194,27 +246,8 @@ class OneRequestTest extends EntryFixture {
         assertThatThrownBy(() -> locked("c", UNITS)).hasMessageContaining("createSchema()");
     }
 
-    private void startProcedure() {
-        GuardVersion.CURRENT.start(database);
-        warmUp(guard);
-    }
-
-    /** The first call looks up the routines, and the second calls the function. */
-    private void warmUp(R2dbcFencingGuard used) {
-        locked(used, "c", UNITS);
-        locked(used, "c", UNITS);
-    }
-
     private void fenceAbove(String name) {
         database.execute("UPDATE fencing_guard SET token = token + 1000000000000 WHERE resource = '" + name + "'");
-    }
-
-    private static Mono<String> useRepeatableRead(Connection connection) {
-        return text(connection, "SELECT set_config('default_transaction_isolation', 'repeatable read', false)");
-    }
-
-    private static LockRequest request(String name) {
-        return LockRequest.of(name).leaseTime(Duration.ofHours(1)).waitTime(PATIENCE);
     }
 
     private String locked(String name, String query) {
