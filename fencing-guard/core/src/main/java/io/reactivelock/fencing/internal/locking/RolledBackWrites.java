@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal.locking;
 import io.reactivelock.fencing.FencingGuardException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
@@ -16,14 +15,6 @@ public final class RolledBackWrites {
     private volatile @Nullable FencingGuardException failure;
 
     private RolledBackWrites() {}
-
-    /** Replaces the call's result with an error if one of its writes was rolled back. */
-    public static <T> Mono<T> failIfAny(Mono<T> call) {
-        return Mono.defer(() -> {
-            RolledBackWrites writes = new RolledBackWrites();
-            return call.doOnSuccess(value -> writes.requireNone()).contextWrite(writes::putInto);
-        });
-    }
 
     /** Replaces the call's completion with an error if one of its writes was rolled back. */
     public static <T> Flux<T> failIfAny(Flux<T> call) {

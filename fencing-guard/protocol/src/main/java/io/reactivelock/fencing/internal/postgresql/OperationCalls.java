@@ -29,7 +29,8 @@ final class OperationCalls {
     private OperationCalls() {}
 
     /**
-     * Returns the call of {@link PostgresFence#remember} with another limit.
+     * Returns the call that stores the result of an operation for its retries. Send it in the transaction that recorded
+     * the operation.
      *
      * @param resource the resource or consumer that the operation belongs to
      * @param operation the operation

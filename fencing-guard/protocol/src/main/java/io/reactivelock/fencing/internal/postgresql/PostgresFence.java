@@ -177,7 +177,7 @@ public final class PostgresFence {
      * @param resource the resource or consumer that the operation belongs to
      * @param operation the operation id, chosen by the caller
      * @return the call; its result is one row with a boolean (true to run the operation) and a text (the
-     *     {@linkplain #remember stored result} of an operation that is already done)
+     *     {@linkplain OperationCalls#remember stored result} of an operation that is already done)
      */
     public FenceCall once(String resource, String operation) {
         PostgresNames.requireName("resource", resource);
@@ -187,19 +187,6 @@ public final class PostgresFence {
                 FenceSql.ONCE,
                 0,
                 List.of(resource, operation, lockTimeoutMillis));
-    }
-
-    /**
-     * Returns the call that stores the result of an operation for its retries. Send it in the transaction that recorded
-     * the operation.
-     *
-     * @param resource the resource or consumer that the operation belongs to
-     * @param operation the operation
-     * @param result the result to store, up to {@link FenceLimits#MAX_RESULT} characters
-     * @return the call; its result is one row without a value
-     */
-    public FenceCall remember(String resource, String operation, String result) {
-        return OperationCalls.remember(resource, operation, result, FenceLimits.MAX_RESULT);
     }
 
     /**

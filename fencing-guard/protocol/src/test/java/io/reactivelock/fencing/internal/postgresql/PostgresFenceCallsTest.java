@@ -42,7 +42,8 @@ class PostgresFenceCallsTest {
                 fence -> fence.check(BulkAdvanceTest.tokens(FenceLimits.MAX_RESOURCES)),
                 fence -> fence.checkOnce("a", TOKEN, "payment"),
                 fence -> fence.once("a", "payment"),
-                fence -> fence.remember("a", "payment", "x".repeat(FenceLimits.MAX_RESULT)),
+                fence -> OperationCalls.remember(
+                        "a", "payment", "x".repeat(FenceLimits.MAX_RESULT), FenceLimits.MAX_RESULT),
                 fence -> PostgresFence.forget(Duration.ofSeconds(1), 100),
                 fence -> fence.update("a", TOKEN, UPDATE),
                 fence -> fence.update("a", TOKEN, "INSERT INTO account VALUES ($1)"),
@@ -102,7 +103,8 @@ class PostgresFenceCallsTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fence.check(BulkAdvanceTest.tokens(FenceLimits.MAX_RESOURCES + 1)));
         assertThatIllegalArgumentException()
-                .isThrownBy(() -> fence.remember("a", "payment", "x".repeat(FenceLimits.MAX_RESULT + 1)));
+                .isThrownBy(() -> OperationCalls.remember(
+                        "a", "payment", "x".repeat(FenceLimits.MAX_RESULT + 1), FenceLimits.MAX_RESULT));
         assertThatIllegalArgumentException().isThrownBy(() -> PostgresFence.forget(Duration.ofMillis(999), 100));
         assertThatIllegalArgumentException().isThrownBy(() -> fence.enforce("account", ""));
     }
