@@ -106,10 +106,12 @@ public final class FencedLeases<C> {
         SortedMap<String, FencingToken> tokens = new TreeMap<>();
         if (context.hasKey(Lease.class) && !ConnectionTemplate.isExempt(context)) {
             context.forEach((key, value) -> {
-                if (value instanceof Lease lease && lease.token().lock() instanceof String name) {
+                if (value instanceof Lease lease) {
+                    String name = lease.token().lock();
                     TokenState state = KnownTokens.find(lease.token());
                     // A cancellation releases the inner locks first, so this order never takes its work for a task.
-                    if (state != null
+                    if (name != null
+                            && state != null
                             && !state.advances().isEmpty()
                             && isWanted.test(state)
                             && !(isReleased(lease) && holdsOwnLeases.getAsBoolean())) {
@@ -315,8 +317,8 @@ public final class FencedLeases<C> {
          */
         public <T> Mono<T> fail(Throwable error) {
             Mono<T> failed = Mono.error(error);
-            if (error instanceof StaleTokenException stale
-                    && tokens.get(stale.resource()) instanceof FencingToken token) {
+            if (error instanceof StaleTokenException stale && tokens.containsKey(stale.resource())) {
+                FencingToken token = tokens.get(stale.resource());
                 if (KnownTokens.isShared(token)) {
                     Advances.reportRefusal(tokens, stale);
                 }

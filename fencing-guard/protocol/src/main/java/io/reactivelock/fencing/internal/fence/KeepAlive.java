@@ -69,7 +69,10 @@ public record KeepAlive(@Nullable HolderSilence silence, Supplier<Duration> rema
     /** References the lease weakly, so that an abandoned one is collected and stops renewing. (C9) */
     private static Supplier<Duration> remainingOf(Lease lease) {
         WeakReference<Lease> reference = new WeakReference<>(lease);
-        return () -> reference.get() instanceof Lease held ? held.remaining() : Duration.ZERO;
+        return () -> {
+            Lease held = reference.get();
+            return held == null ? Duration.ZERO : held.remaining();
+        };
     }
 
     /** Returns a check with the idle timeout that the lease allows. */
