@@ -56,7 +56,8 @@
  * the opening request of a transaction that may write, on a pool with one database, and if it is the token's first
  * advance. The transaction's own commit comes later in the log, so one flush serves both. If the transaction writes
  * nothing or rolls back, the server flushes in the background, by default within 600 ms. {@code withLock},
- * {@code advance}, statements in auto-commit, read-only transactions and MySQL always wait.
+ * {@code advance}, statements in auto-commit, read-only transactions and MySQL always wait, and so does a guard once
+ * one of its holders has needed a second pool or a replica.
  *
  * <p>A crash before the flush can lose such an advance, and the earlier holder can then overwrite what the new one has
  * read. The record therefore stays {@code UNFLUSHED}, and <b>this token never raises that fence again</b>. Its later
