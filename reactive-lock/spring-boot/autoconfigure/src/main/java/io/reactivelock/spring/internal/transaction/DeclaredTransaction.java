@@ -1,10 +1,13 @@
 package io.reactivelock.spring.internal.transaction;
 
+import java.lang.reflect.Method;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.Advisor;
+import org.springframework.aop.Pointcut;
+import org.springframework.aop.PointcutAdvisor;
 import org.springframework.aop.ProxyMethodInvocation;
 import org.springframework.aop.framework.Advised;
 import org.springframework.aop.support.AopUtils;
@@ -28,13 +31,41 @@ record DeclaredTransaction(TransactionAttribute attribute, TransactionIntercepto
         // A Spring Data repository has its transaction advice on an inner proxy.
         Stream<Advisor> inner = target instanceof Advised second ? Stream.of(second.getAdvisors()) : Stream.empty();
         return Stream.concat(Stream.of(proxy.getAdvisors()).dropWhile(isLockAdvisor.negate()), inner)
-                .flatMap(advisor -> advisor.getAdvice() instanceof TransactionInterceptor interceptor
-                        ? Optional.ofNullable(interceptor.getTransactionAttributeSource())
-                                .map(source -> source.getTransactionAttribute(call.getMethod(), type))
-                                .map(attribute -> new DeclaredTransaction(attribute, interceptor))
-                                .stream()
-                        : Stream.empty())
+                .flatMap(advisor -> of(advisor, call.getMethod(), type).stream())
                 .findFirst();
+    }
+
+    /** Returns the transaction only if its advice directly follows the lock advice, so that nothing runs in between. */
+    static Optional<DeclaredTransaction> directlyInside(ProxyMethodInvocation call, Predicate<Advisor> isLockAdvisor) {
+        Object target = call.getThis();
+        if (target == null || !(call.getProxy() instanceof Advised proxy)) {
+            return Optional.empty();
+        }
+        Class<?> type = target.getClass();
+        return Stream.of(proxy.getAdvisors())
+                .dropWhile(isLockAdvisor.negate())
+                .skip(1)
+                .filter(advisor -> mayApply(pointcutOf(advisor), call.getMethod(), type))
+                .findFirst()
+                .filter(advisor -> !pointcutOf(advisor).getMethodMatcher().isRuntime())
+                .flatMap(advisor -> of(advisor, call.getMethod(), type));
+    }
+
+    private static Optional<DeclaredTransaction> of(Advisor advisor, Method method, @Nullable Class<?> type) {
+        return advisor.getAdvice() instanceof TransactionInterceptor interceptor
+                ? Optional.ofNullable(interceptor.getTransactionAttributeSource())
+                        .map(source -> source.getTransactionAttribute(method, type))
+                        .map(attribute -> new DeclaredTransaction(attribute, interceptor))
+                : Optional.empty();
+    }
+
+    private static Pointcut pointcutOf(Advisor advisor) {
+        return advisor instanceof PointcutAdvisor limited ? limited.getPointcut() : Pointcut.TRUE;
+    }
+
+    private static boolean mayApply(Pointcut pointcut, Method method, Class<?> type) {
+        return pointcut.getClassFilter().matches(type)
+                && pointcut.getMethodMatcher().matches(method, type);
     }
 
     /** Returns whether the propagation suspends an existing transaction. */
@@ -54,6 +85,20 @@ record DeclaredTransaction(TransactionAttribute attribute, TransactionIntercepto
     /** Returns whether a call without a transaction begins one. */
     boolean beginsOutsideTransaction() {
         return joinsOrCreates() || attribute.getPropagationBehavior() == TransactionDefinition.PROPAGATION_REQUIRES_NEW;
+    }
+
+    /**
+     * Like {@link #manager}, but returns null if Spring could choose another. Without a qualifier in the annotation, it
+     * also considers one on the class and a bean name in the interceptor.
+     */
+    @Nullable
+    TransactionManager certainManager(BeanFactory beans) {
+        TransactionManager manager = manager(beans);
+        return StringUtils.hasText(attribute.getQualifier())
+                        || beans.getBeanProvider(TransactionManager.class).stream()
+                                .allMatch(bean -> bean == manager)
+                ? manager
+                : null;
     }
 
     /** Resolves the transaction manager as Spring does. Returns null if it is missing or ambiguous. */
