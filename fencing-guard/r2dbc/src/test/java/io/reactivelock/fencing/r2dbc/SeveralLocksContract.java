@@ -129,7 +129,8 @@ public abstract class SeveralLocksContract {
                     .isEqualTo(2);
         } else {
             call(5, tx -> Mono.empty()).block(PATIENCE);
-            assertThat(commitsBetweenTwoCallsOnOneSession(hasKnownNames)).isBetween(1L, 6L);
+            // one for all advances, and one for the work
+            assertThat(commitsBetweenTwoCallsOnOneSession(hasKnownNames)).isBetween(1L, 2L);
         }
     }
 
