@@ -24,7 +24,7 @@
  *   <li><b>Now or later.</b> If the work may do anything, as in {@code withLock}, {@code SqlGuard} advances before the
  *       work starts. If the work begins with a transaction, as in {@code lockAndWrite}, the advance is only marked as
  *       <em>due</em>. A fenced {@code DataSource} marks the leases of a thread as due at their first SQL.
- *   <li><b>Record.</b> The token's {@code TokenState}, which all guards of the JVM share, has one {@code Advance} for
+ *   <li><b>Record.</b> The token's {@code TokenState}, which is in memory and serves all guards of the JVM, has one {@code Advance} for
  *       each database. It starts as {@code DUE}, and its commit makes it {@code DURABLE} or {@code UNFLUSHED}. A lease
  *       with a record in any database is <em>fenced</em>, and is due wherever it has not advanced.
  *   <li><b>Selection.</b> When a transaction begins, {@code FencedLeases} selects the tokens of the call and the fenced
@@ -36,9 +36,7 @@
  *       advance in a request of its own, and is checked with its first statement.
  *   <li><b>Check.</b> The fence must have exactly this token. The guard's own transaction <em>locks</em> the fence rows
  *       of its call, so they cannot rise before it ends. The fences of enclosing locks, and all those of an
- *       application's transaction, are <em>entered</em> instead, which the holder's other transactions can do at the
- *       same time. On PostgreSQL an entry also keeps the fence from rising, whereas MySQL checks it again at the
- *       commit.
+ *       application's transaction, are <em>entered</em> instead: they are checked without a row lock, so the holder's transactions can run at the same time. On PostgreSQL, an entry holds a shared advisory lock, for which an advance waits. MySQL checks it again at the commit.
  *   <li><b>Rejection.</b> If a fence rejects the advance, the user's work has not started, so {@code GuardedLocking}
  *       acquires the locks again with a token above that fence. A later rejection reaches the caller as a
  *       {@code StaleTokenException}.
@@ -46,14 +44,14 @@
  *
  * <p>There are three exceptions. A permit or a read lock never advances, because its holders would make each other
  * stale; it passes before the commit unless the fence is higher. The transactions of {@code Once} and the other tools
- * check enclosing leases only at their commit. And {@code check} and {@code write} accept a token without a record even
- * if it is above the fence, which they then raise.
+ * check enclosing leases only at their commit. And {@code check} and {@code write} accept a token without a record, as from another process, even
+ * if it is above the fence, which they then raise in their own transaction.
  *
  * <h2>When an advance is flushed</h2>
  *
  * <p>A committed advance is visible at once, but survives a crash only after the server has <em>flushed</em> its log to
  * the disk. An advance normally waits for that, and becomes {@code DURABLE}. It skips the wait only on PostgreSQL, in
- * the opening request of a transaction that may write, on a pool with one database, and if it is the token's first
+ * the opening request of a transaction that may write, on a pool that does not route to several databases, and if it is the token's first
  * advance. The transaction's own commit comes later in the log, so one flush serves both. If the transaction writes
  * nothing or rolls back, the server flushes in the background, by default within 600 ms. {@code withLock},
  * {@code advance}, statements in auto-commit, read-only transactions and MySQL always wait, and so does a guard once
@@ -69,8 +67,7 @@
  * <p>For {@code write} and {@code lockAndWrite}, the guard owns the transaction. {@code GuardedWrites} gets its plan
  * from {@code FencedLeases}, and {@code CallRunner} runs it on a borrowed connection. With Spring or plain JDBC, the
  * application owns it, and the fenced pool tells an {@code ApplicationTransaction} of each begin, statement and commit.
- * The application could end an entry unnoticed, so the commit repeats the check, except on PostgreSQL if it has
- * directly followed the guard's own {@code BEGIN}.
+ * The application could release an entry's lock unnoticed, as by returning to an earlier savepoint, so the commit repeats the check. PostgreSQL skips that if the entry has directly followed the guard's own {@code BEGIN}.
  *
  * <h2>Packages</h2>
  *
