@@ -41,7 +41,7 @@ class GuardedRecipesTest {
 
     private final List<Throwable> errors = new ArrayList<>();
 
-    private enum Recipe {
+    enum Recipe {
         SINGLE_RUN,
         SCHEDULE,
         ELECTION
