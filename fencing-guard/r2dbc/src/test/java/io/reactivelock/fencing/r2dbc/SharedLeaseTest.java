@@ -30,8 +30,6 @@ import reactor.core.publisher.Mono;
  */
 @Tag("full")
 class SharedLeaseTest extends EntryFixture {
-    private static final Function<Connection, Mono<Void>> SALE = connection -> Database.run(connection, SELL);
-
     private final LockClient locks = LockClient.create(InMemoryLockBackend.create());
     private final FencedPool pool = FencedPool.of(database.factory());
 
@@ -53,7 +51,7 @@ class SharedLeaseTest extends EntryFixture {
         Lease first = reader(pool, "new");
         Lease second = reader(pool, "new");
 
-        run(form, pool, first, it -> run(form, pool, second, SALE).then(SALE.apply(it)))
+        run(form, pool, first, it -> run(form, pool, second, this::sell).then(sell(it)))
                 .block(PATIENCE);
 
         assertThat(units()).isEqualTo(98);
@@ -67,11 +65,11 @@ class SharedLeaseTest extends EntryFixture {
         long fence = overtaken.token().value() + 1_000_000_000_000L;
         database.execute(advance(fence));
 
-        assertStale(run(form, pool, overtaken, SALE), fence);
+        assertStale(run(form, pool, overtaken, this::sell), fence);
         assertThat(units()).isEqualTo(100);
         overtaken.release().block(PATIENCE);
 
-        run(form, pool, reader(pool, "a"), SALE).block(PATIENCE);
+        run(form, pool, reader(pool, "a"), this::sell).block(PATIENCE);
         assertThat(units()).isEqualTo(99);
         assertThat(database.highest("a")).isEqualTo(fence);
     }
@@ -87,18 +85,18 @@ class SharedLeaseTest extends EntryFixture {
         FencedPool repeatable =
                 FencedPool.of(database.factory(Map.of("options", Map.of(GuardDatabase.ISOLATION, "repeatable read"))));
         Lease reader = reader(repeatable, name);
-        run(form, repeatable, reader, SALE).block(PATIENCE);
+        run(form, repeatable, reader, this::sell).block(PATIENCE);
         Mono<Void> writer = blocking(() -> database.execute(advance(name, above(reader))));
 
         Throwable error = GuardContract.failure(run(
                 form,
                 repeatable,
                 reader,
-                it -> Database.run(it, UNITS).then(writer).then(SALE.apply(it))));
+                it -> Database.run(it, UNITS).then(writer).then(sell(it))));
 
         assertThat(error).hasMessageContaining(reason);
         assertThat(units()).isEqualTo(99);
-        assertStale(run(form, repeatable, reader, SALE), above(reader));
+        assertStale(run(form, repeatable, reader, this::sell), above(reader));
     }
 
     /** The writer's role cannot terminate the reader, so the commit may take any time. */
@@ -107,10 +105,7 @@ class SharedLeaseTest extends EntryFixture {
     void aWriterWaitsForAReaderThatHasPassedItsCheck(String name) { // E1
         Lease reader = reader(pool, name);
         Connection checked = database.begin("READ COMMITTED");
-        pool.guard()
-                .check(checked, name, reader.token())
-                .then(SALE.apply(checked))
-                .block(PATIENCE);
+        pool.guard().check(checked, name, reader.token()).then(sell(checked)).block(PATIENCE);
 
         Mono<String> read = blocked(open(), advance(name, above(reader)), UNITS);
         Database.run(checked, "COMMIT").block(PATIENCE);
@@ -128,7 +123,7 @@ class SharedLeaseTest extends EntryFixture {
         Terminal writer = open();
         writer.ask("BEGIN", isBulk ? tryAdvance("new", above(reader)) : advance("new", above(reader)));
 
-        Mono<Void> sale = GuardContract.start(run(Form.WRITE, pool, reader, SALE));
+        Mono<Void> sale = GuardContract.start(run(Form.WRITE, pool, reader, this::sell));
         Mono.firstWithSignal(sale, blocking(() -> database.awaitBlocked("fencing_guard_share", 1)))
                 .block(PATIENCE);
         assertThat(writer.ask("COMMIT")).isEqualTo(OK);
@@ -143,11 +138,11 @@ class SharedLeaseTest extends EntryFixture {
         Lease first = reader(pool, "new");
         Lease second = reader(pool, "new");
 
-        guard.writeOnce("new", second.token(), "pay", SALE)
-                .then(guard.writeOnce("new", first.token(), "pay", SALE))
+        guard.writeOnce("new", second.token(), "pay", this::sell)
+                .then(guard.writeOnce("new", first.token(), "pay", this::sell))
                 .block(PATIENCE);
         database.execute(advance("new", above(second)));
-        assertStale(guard.writeOnce("new", first.token(), "refund", SALE), above(second));
+        assertStale(guard.writeOnce("new", first.token(), "refund", this::sell), above(second));
 
         assertThat(units()).isEqualTo(99);
         assertThat(database.number("SELECT count(*) FROM fencing_guard_operation"))
@@ -167,7 +162,7 @@ class SharedLeaseTest extends EntryFixture {
     void checkOfSeveralChecksAPermitBesideALock() {
         Lease reader = reader(pool, "new");
         Function<FencingToken, Mono<Void>> sale = ofLock ->
-                pool.afterCheck(it -> pool.guard().check(it, Map.of("new", reader.token(), "a", ofLock)), SALE);
+                pool.afterCheck(it -> pool.guard().check(it, Map.of("new", reader.token(), "a", ofLock)), this::sell);
 
         sale.apply(token(10)).block(PATIENCE);
         assertStale(sale.apply(token(9)), 10);
@@ -190,6 +185,10 @@ class SharedLeaseTest extends EntryFixture {
             case FENCED_TRANSACTION -> through.inTransaction(reader, work);
         };
         return call.contextWrite(reader::putInto);
+    }
+
+    private Mono<Void> sell(Connection connection) {
+        return Database.run(connection, SELL);
     }
 
     private static long above(Lease reader) {
