@@ -53,7 +53,8 @@ class GuardCoverageTest {
 
         untested.removeAll(cited(tests, classes));
 
-        Pattern reason = Pattern.compile("(?m)^\\| (?:" + driver + "|" + database + ") \\| ([A-Z]\\d+) \\| \\w");
+        String subjects = String.join("|", driver, database, driver + " and " + database);
+        Pattern reason = Pattern.compile("(?m)^\\| (?:" + subjects + ") \\| ([A-Z]\\d+) \\| \\w");
         assertThat(untested)
                 .as("rules without a test on %s and %s, which the README must list exactly", driver, database)
                 .isEqualTo(SpecCoverageTest.find(reason, SpecCoverageTest.read(SpecCoverageTest.README)));
