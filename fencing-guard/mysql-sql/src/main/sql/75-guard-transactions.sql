@@ -83,7 +83,7 @@ BEGIN
 END
 //
 
--- Calls fencing_guard_check_v1 for each lease of a list, and adds the position of a stale one to its error.
+-- Calls fencing_guard_check_v1 for each lease of a list, and adds the position of a stale or blocked one to its error.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_check_all_v1(
     p_leases MEDIUMTEXT CHARACTER SET ascii, p_lease_millis BIGINT, p_lock_seconds INT)
 SQL SECURITY INVOKER
@@ -93,7 +93,7 @@ BEGIN
     DECLARE v_holder BINARY(16);
     DECLARE v_role, v_place INT DEFAULT 0;
     DECLARE v_message VARCHAR(128);
-    DECLARE EXIT HANDLER FOR SQLSTATE 'FG001' BEGIN
+    DECLARE EXIT HANDLER FOR SQLSTATE 'FG001', 1205 BEGIN
         GET DIAGNOSTICS CONDITION 1 v_message = MESSAGE_TEXT;
         SET v_message = CONCAT('lease ', v_place, ': ', v_message);
         RESIGNAL SET MESSAGE_TEXT = v_message;
@@ -137,6 +137,10 @@ BEGIN
     DECLARE v_token, v_found BIGINT;
     DECLARE v_holder BINARY(16);
     DECLARE v_role, v_place INT DEFAULT 0;
+    DECLARE EXIT HANDLER FOR 1205 BEGIN
+        DECLARE v_message VARCHAR(128) DEFAULT CONCAT('lease ', v_place, ': Lock wait timeout exceeded');
+        RESIGNAL SET MESSAGE_TEXT = v_message;
+    END;
     WHILE LENGTH(p_leases) > 0 DO
         CALL fencing_guard_next_lease_v1(p_leases, v_resource, v_token, v_holder, v_role);
         SET v_place = v_place + 1;
