@@ -1,6 +1,8 @@
 package shop;
 
 import io.quarkus.scheduler.Scheduled;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.Lease;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
@@ -72,10 +74,10 @@ public class Scenarios {
         return sold;
     }
 
-    /** Raises the fence as the next holder would, while this thread believes that it still has the lock. */
+    /** Advances the fence as the next holder would, while this thread believes that it still has the lock. */
     void overtake(String sku) {
         Lease lease = HeldLock.current("item:" + sku).orElseThrow();
-        guard.fenceOff(lease.name(), lease.token().value() + 1).block();
+        guard.advance(lease.name(), new FencingToken(lease.token().value() + 1, new Holder(1, 1))).block();
     }
 
     /** The first trigger comes at startup. */

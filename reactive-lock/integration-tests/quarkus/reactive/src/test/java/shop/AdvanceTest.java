@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 @QuarkusTest
 @QuarkusTestResource(ShopServers.class)
 class AdvanceTest {
-    /** More than the pool has connections, because the first call on each advances durably. */
-    private static final int SALES = 6;
+    /** The first sale inserts the fence, and the second one updates it. */
+    private static final int SALES = 2;
 
     @Inject
     Pool pool;
@@ -35,7 +35,7 @@ class AdvanceTest {
                     INSERT INTO written VALUES (TG_TABLE_NAME, current_setting('synchronous_commit'));
                     RETURN NULL;
                 END $$;
-                CREATE TRIGGER record AFTER UPDATE ON fencing_guard
+                CREATE TRIGGER record AFTER INSERT OR UPDATE ON fencing_guard
                     FOR EACH ROW WHEN (NEW.resource = 'item:quince') EXECUTE FUNCTION record_write();
                 CREATE TRIGGER record AFTER UPDATE ON item
                     FOR EACH ROW WHEN (NEW.sku = 'quince') EXECUTE FUNCTION record_write()""");
@@ -46,8 +46,7 @@ class AdvanceTest {
 
             assertThat(query("SELECT relation || ' ' || setting FROM written"))
                     .extracting(row -> row.getString(0))
-                    .contains("fencing_guard off", "item on")
-                    .doesNotContain("item off");
+                    .containsExactlyInAnyOrder("fencing_guard off", "item on", "fencing_guard off", "item on");
         } finally {
             query("DROP FUNCTION record_write CASCADE; DROP TABLE written");
         }

@@ -1,5 +1,7 @@
 package shop;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.quarkus.arc.profile.IfBuildProfile;
 import io.quarkus.hibernate.reactive.panache.Panache;
 import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
@@ -13,6 +15,7 @@ import io.reactivelock.conformance.EntitySession;
 import io.reactivelock.conformance.EntryPoint;
 import io.reactivelock.conformance.Environment;
 import io.reactivelock.conformance.Fixture;
+import io.reactivelock.conformance.Patience;
 import io.reactivelock.conformance.Session;
 import io.reactivelock.conformance.Subject;
 import io.reactivelock.conformance.Write;
@@ -36,10 +39,13 @@ import jakarta.inject.Singleton;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.LongConsumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.hibernate.reactive.mutiny.Mutiny;
+import org.junit.jupiter.api.Test;
 
 /** Runs the write scenarios through {@code @Locked} on Hibernate Reactive and Panache. */
 @QuarkusTest
@@ -63,6 +69,45 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
     @Override
     protected Subject open(Environment environment) {
         return bank;
+    }
+
+    /** No reply separates the reentries, so all of them share one stack. */
+    @Test
+    void aNestedCallReentersAHundredLocks() {
+        List<String> names = IntStream.range(0, 100).mapToObj(seat -> "seat:" + seat).toList();
+        AtomicBoolean hasRun = new AtomicBoolean();
+
+        inRequest(() -> bank.fenced(names, () -> bank.fenced(names, () -> query().invoke(() -> hasRun.set(true)))));
+
+        assertThat(hasRun).isTrue();
+    }
+
+    /** The shared scenario passes on the Vert.x context, but not the Mutiny context, which has the lease. */
+    @Test
+    void aTaskWithItsOwnLockIgnoresTheLeaseInTheContextOfAFinishedCall() { // E23
+        CompletableFuture<io.smallrye.mutiny.Context> kept = new CompletableFuture<>();
+        inRequest(() -> bank.fenced(List.of("order"), () -> query().withContext((work, context) -> {
+            kept.complete(context);
+            return work;
+        })));
+        inRequest(() -> bank.fenced(List.of("order"), ConformanceTest::query));
+        AtomicBoolean hasRun = new AtomicBoolean();
+        Supplier<Uni<Void>> task = () -> bank.fenced(List.of("mail"), () -> query().invoke(() -> hasRun.set(true)));
+
+        inRequest(() -> Uni.createFrom().completionStage(task.get().subscribeAsCompletionStage(kept.join())));
+
+        assertThat(MutinyLease.current(kept.join(), "order")).isPresent();
+        assertThat(hasRun).isTrue();
+    }
+
+    private void inRequest(Supplier<Uni<?>> call) {
+        assertThat(Patience.outcome(subscribe(bank.newRequest(), call).result())).isNull();
+    }
+
+    private static Uni<Void> query() {
+        return Panache.getSession()
+                .chain(session -> session.createNativeQuery("SELECT count(*) FROM account").getSingleResult())
+                .replaceWithVoid();
     }
 
     @IfBuildProfile(ConformanceProfile.NAME)
@@ -93,12 +138,16 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
         @Inject
         MutinyFencingGuard guard;
 
-        /** Gives each call its own context, as an HTTP request has. */
         @Override
         public Call call(Write write) {
+            return subscribe(newRequest(), () -> handle(write));
+        }
+
+        /** Gives each call its own context, as an HTTP request has. */
+        Context newRequest() {
             Context context = VertxContext.createNewDuplicatedContext(vertx.getOrCreateContext());
             VertxContextSafetyToggle.setContextSafe(context, true);
-            return subscribe(context, () -> handle(write));
+            return context;
         }
 
         Uni<?> handle(Write write) {
