@@ -63,7 +63,7 @@ class ClientSession implements SqlSession<SqlConnection> {
             });
             Futures.noted(reply, sink)
                     .map(this::read)
-                    .onComplete(read -> sink.success(read), e -> sink.error(withNotices(explained(e))));
+                    .onComplete(read -> sink.success(read), e -> sink.error(errorOf(sql, explained(e))));
         });
     }
 
@@ -107,8 +107,8 @@ class ClientSession implements SqlSession<SqlConnection> {
         return List.of();
     }
 
-    /** Adds the notices of a failed request that the protocol needs to its error. */
-    Throwable withNotices(Throwable error) {
+    /** Returns the error that the protocol sees for a failed request. */
+    Throwable errorOf(Sql request, Throwable error) {
         return error;
     }
 

@@ -1,6 +1,7 @@
 package io.reactivelock.pgguard.internal;
 
 import io.reactivelock.fencing.internal.session.Reply;
+import io.reactivelock.fencing.internal.session.Sql;
 import io.vertx.pgclient.PgConnection;
 import io.vertx.pgclient.PgException;
 import io.vertx.sqlclient.SqlConnectOptions;
@@ -47,12 +48,17 @@ final class PgSession extends ClientSession {
         return taken;
     }
 
-    /** The warning of a BEGIN shows that a later statement has failed in an earlier borrower's transaction. (E5) */
+    /**
+     * Reports the warning of a BEGIN in place of a later statement's error, which has then occurred in an earlier
+     * borrower's transaction. The client's exceptions take no suppressed ones. (E5)
+     */
     @Override
-    Throwable withNotices(Throwable error) {
-        for (Reply.Notice notice : takeNotices()) {
-            if (error instanceof PgException && ALREADY_OPEN.equals(notice.state())) {
-                error.addSuppressed(new PgException(notice.message(), "WARNING", ALREADY_OPEN, null));
+    Throwable errorOf(Sql request, Throwable error) {
+        if (error instanceof PgException && request.text().startsWith("BEGIN")) {
+            for (Reply.Notice notice : takeNotices()) {
+                if (ALREADY_OPEN.equals(notice.state())) {
+                    return new PgException(notice.message(), "WARNING", ALREADY_OPEN, error.getMessage());
+                }
             }
         }
         return error;
