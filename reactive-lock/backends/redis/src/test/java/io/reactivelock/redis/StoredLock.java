@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock's stored value, parsed as docs/stores/redis.md describes it.
+ * A lock's stored value, parsed as docs/internals/store-formats.md describes it.
  *
  * @param token the last token
  * @param holder the last holder; null if it has released the lock
