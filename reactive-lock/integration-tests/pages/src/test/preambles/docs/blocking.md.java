@@ -11,7 +11,6 @@ abstract class Preamble {
     DataSource fenced;
     LockClient locks;
     BlockingLockClient blocking;
-    LockRequest request;
     Warehouse warehouse;
     String sku;
 }
