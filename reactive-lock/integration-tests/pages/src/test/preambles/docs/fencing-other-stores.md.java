@@ -4,19 +4,13 @@ import com.mongodb.client.model.Updates;
 import com.mongodb.reactivestreams.client.MongoDatabase;
 import io.lettuce.core.api.StatefulRedisConnection;
 import io.lettuce.core.api.reactive.RedisReactiveCommands;
-import io.r2dbc.spi.ConnectionFactory;
-import io.r2dbc.spi.Result;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.azureblob.BlobFencingGuard;
 import io.reactivelock.fencing.dynamodb.DynamoFencingGuard;
 import io.reactivelock.fencing.mongodb.MongoFencingGuard;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.redis.RedisFencingGuard;
-import io.reactivelock.fencing.sqlserver.SqlServerFencingGuard;
 import java.util.Map;
-import java.util.UUID;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
@@ -27,7 +21,6 @@ abstract class Preamble {
     MongoDatabase database;
     DynamoDbAsyncClient dynamoClient;
     BlobContainerAsyncClient container;
-    ConnectionFactory pool;
 
     abstract Mono<Void> upload(String key);
 }
