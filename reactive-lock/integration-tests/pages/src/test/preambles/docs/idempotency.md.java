@@ -1,29 +1,25 @@
 import io.reactivelock.*;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
-import io.reactivelock.fencing.r2dbc.tools.TransactionLock;
+import io.reactivelock.idempotency.IdempotencyOptions;
+import io.reactivelock.pgguard.VertxFencingGuard;
 import io.reactivelock.spring.idempotency.*;
 import io.reactivelock.vertx.idempotency.*;
+import io.vertx.core.Future;
+import io.vertx.core.Vertx;
+import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
+import io.vertx.ext.web.RoutingContext;
+import io.vertx.sqlclient.Pool;
+import io.vertx.sqlclient.SqlConnection;
+import io.vertx.sqlclient.Tuple;
 import io.vertx.ext.web.handler.AuthenticationHandler;
-import java.util.Objects;
 import org.springframework.context.annotation.Bean;
 import org.springframework.data.r2dbc.repository.R2dbcRepository;
-import org.springframework.r2dbc.core.DatabaseClient;
 import org.springframework.web.bind.annotation.*;
-import org.springframework.web.server.WebFilter;
 import reactor.core.publisher.Mono;
 
 abstract class Preamble {
-    LockClient locks;
-    R2dbcFencingGuard guard;
-    DatabaseClient databaseClient;
-    TransactionLock transactionLock;
     PaymentRepository payments;
-    Payment payment;
-    VertxIdempotency idempotency;
-    Router router;
     AuthenticationHandler authentication;
-    IdempotentWork work;
 }
 
 record Payment(Long id, long cents) {}
