@@ -8,13 +8,11 @@ import io.reactivelock.recipes.*;
 import io.reactivelock.spring.*;
 import java.sql.SQLException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.reactivestreams.Publisher;
 import org.springframework.scheduling.annotation.Scheduled;
 import reactor.core.Disposable;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.retry.Retry;
 
@@ -33,8 +31,6 @@ abstract class Preamble {
     abstract Publisher<Receipt> bill(FencingToken term);
 
     abstract Mono<Void> write(FencingToken token);
-
-    abstract Mono<Void> transfer(Map<String, FencingToken> tokens);
 }
 
 record Receipt(String operation) {}
