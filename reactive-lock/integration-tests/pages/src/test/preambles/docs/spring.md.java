@@ -1,7 +1,6 @@
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.spring.*;
-import java.util.List;
 import org.springframework.data.annotation.Id;
 import org.springframework.data.r2dbc.repository.Modifying;
 import org.springframework.data.r2dbc.repository.Query;
@@ -10,8 +9,6 @@ import reactor.core.publisher.Mono;
 
 abstract class Preamble {
     Warehouse warehouse;
-
-    abstract void takeFromShelf(String sku);
 }
 
 interface Warehouse {
