@@ -2,7 +2,6 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.*;
 import io.reactivelock.mysql.MySqlLockBackend;
-import java.time.Duration;
 
 abstract class Preamble {
     ConnectionFactory pool;
