@@ -1,5 +1,3 @@
-import io.lettuce.core.RedisClient;
-import io.lettuce.core.resource.ClientResources;
 import io.reactivelock.*;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.operate.*;
