@@ -45,7 +45,7 @@ import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.springframework.jdbc.core.JdbcTemplate;
 
-/** Runs the same scenarios on both providers. Each difference is a row in docs/internals/adapters.md. */
+/** Runs the same scenarios on both providers. docs/coming-from.md has the main differences. */
 @ParameterizedClass
 @EnumSource
 @DisplayName("ShedLock's JDBC provider and this provider, on one PostgreSQL")

@@ -38,7 +38,7 @@ import org.springframework.integration.support.locks.ExpirableLockRegistry;
 import org.springframework.integration.support.locks.RenewableLockRegistry;
 
 /**
- * The same scenarios on each registry. Each assertion that depends on the kind is a row in docs/internals/adapters.md.
+ * The same scenarios on each registry. The differences that users meet most are listed in docs/coming-from.md.
  */
 @Tag("nightly")
 @ParameterizedClass

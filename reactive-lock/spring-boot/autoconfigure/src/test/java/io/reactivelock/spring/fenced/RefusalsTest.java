@@ -132,7 +132,7 @@ class RefusalsTest {
                 .isExactlyInstanceOf(DuplicateKeyException.class);
     }
 
-    /** The example of docs/internals/spring.md. */
+    /** The example of docs/spring-advanced.md. */
     @Test
     void aCheckJoinsTheTransactionThatSpringManages() {
         String sku = shop.stocked(5);
@@ -161,7 +161,7 @@ class RefusalsTest {
         }
     }
 
-    /** The leak that docs/internals/spring.md warns of. */
+    /** The leak that docs/spring-advanced.md warns of. */
     @Test
     void aConnectionTakenByHandIsNotReturnedToThePool() {
         String sku = shop.stocked(5);
