@@ -1,7 +1,7 @@
 import io.reactivelock.*;
+import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.recipes.*;
 import java.time.Duration;
-import java.util.Map;
 import org.reactivestreams.Publisher;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
@@ -9,6 +9,7 @@ import reactor.core.publisher.Mono;
 
 abstract class Preamble {
     LockClient locks;
+    FencingGuard guard;
 
     abstract Publisher<Receipt> bill(FencingToken term);
 
@@ -18,7 +19,7 @@ abstract class Preamble {
 
     abstract Mono<Void> change(FencingToken token);
 
-    abstract Mono<Void> transfer(Map<String, FencingToken> tokens);
+    abstract Mono<Void> transfer();
 }
 
 record Receipt(String operation) {}

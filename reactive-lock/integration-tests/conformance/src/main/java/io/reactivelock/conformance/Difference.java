@@ -36,9 +36,14 @@ public enum Difference {
             MUTINY_WITH_LOCK,
             JDBC,
             JDBC_WITH_GUARD),
-    RECOVERS_LATER("Next call", Guarantee.HIGHER_FENCE, JDBC, SPRING_BLOCKING, SPRING_JPA, QUARKUS_ORM),
+    ADVANCES_IN_WORK(
+            "First statement",
+            Set.of(Guarantee.HIGHER_FENCE, Guarantee.FAILED_ADVANCE),
+            JDBC,
+            SPRING_BLOCKING,
+            SPRING_JPA,
+            QUARKUS_ORM),
     RETRIES_ADVANCE("Retry", Guarantee.FAILED_ADVANCE, JDBC_WITH_GUARD),
-    ADVANCES_IN_WORK("Minimum hold", Guarantee.FAILED_ADVANCE, JDBC, SPRING_BLOCKING, SPRING_JPA, QUARKUS_ORM),
     NO_MINIMUM_HOLD("No minimum hold", Guarantee.FAILED_ADVANCE, QUARKUS_REACTIVE, QUARKUS_ORM),
     MISSING_ROW("Missing row", Guarantee.FAILED_ADVANCE, SPRING_JPA),
     OWN_TRANSACTION(
