@@ -30,9 +30,13 @@ public record RetryingExecutor(Executor delegate) implements Executor {
                 0, Integer.MAX_VALUE, idleSeconds, TimeUnit.SECONDS, new SynchronousQueue<>(), factory));
     }
 
-    /** Creates a daemon thread. It inherits no thread-locals, by which a routing data source could pick a database. */
+    /**
+     * Creates a daemon thread. It inherits no thread-locals, by which a routing data source could pick a database. It
+     * keeps its creator's context class loader, which a pool needs if its first checkout creates it.
+     */
     public static Thread newThread(String name, Runnable task) {
         Thread thread = new Thread(null, task, name, 0, false);
+        thread.setContextClassLoader(Thread.currentThread().getContextClassLoader());
         thread.setDaemon(true);
         return thread;
     }
