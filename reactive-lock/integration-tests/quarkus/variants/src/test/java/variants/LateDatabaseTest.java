@@ -25,9 +25,13 @@ class LateDatabaseTest {
 
     @Singleton
     static class Mailer {
+        @Inject
+        DataSource pool;
+
+        /** The fence advances before the first statement. */
         @Locked("mail")
-        String send() {
-            return "sent";
+        String send() throws SQLException {
+            return Applications.query(pool, "SELECT 'sent'");
         }
     }
 

@@ -32,6 +32,10 @@ final class AgroalFence implements AgroalPoolInterceptor {
         pool.setPoolInterceptors(interceptors);
     }
 
+    static boolean hasOtherInterceptors(AgroalDataSource pool) {
+        return interceptorsOf(pool).stream().anyMatch(interceptor -> !(interceptor instanceof AgroalFence));
+    }
+
     private static List<AgroalPoolInterceptor> interceptorsOf(AgroalDataSource pool) {
         try {
             return pool.getPoolInterceptors();
