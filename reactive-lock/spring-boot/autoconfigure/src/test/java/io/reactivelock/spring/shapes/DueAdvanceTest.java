@@ -14,6 +14,7 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -149,16 +150,19 @@ class DueAdvanceTest {
 
     /** A secondary pool without the schema usually gives a lock holder a connection for reads. */
     @Test
-    void skipsTheBodyIfTheGuardsSecondaryPoolLosesItsSchema() {
-        Site second = Site.create().withGuard();
-        start(beans -> secondPoolWithGuard(beans, second));
-        second.execute("DROP TABLE fencing_guard CASCADE");
+    void skipsTheBodyIfTheGuardsSecondaryPoolLacksTheSchema() {
+        Site second = Site.create();
         AtomicInteger runs = new AtomicInteger();
+        try (TcpProxy proxy = TcpProxy.to(second.host(), second.port())) {
+            proxy.refuse(); // otherwise startup would fail
+            start(beans -> secondPoolWithGuard(beans, second.onPort(proxy.port())));
+            proxy.heal();
+            Mono<Void> call = shop.sales().transactional(sku, Mono.fromRunnable(runs::incrementAndGet));
 
-        assertThatThrownBy(() -> shop.sales()
-                        .transactional(sku, Mono.fromRunnable(runs::incrementAndGet))
-                        .block(PATIENCE))
-                .isInstanceOf(FencingGuardException.class);
+            assertThatThrownBy(() -> call.block(PATIENCE))
+                    .isInstanceOf(FencingGuardException.class)
+                    .hasMessageContaining("createSchema");
+        }
 
         assertThat(runs).hasValue(0);
     }
