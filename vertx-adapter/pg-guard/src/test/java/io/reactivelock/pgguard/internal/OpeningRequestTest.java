@@ -76,7 +76,7 @@ class OpeningRequestTest {
                     unanswered++;
                 }
             }
-            context.write(message, promise);
+            var _ = context.write(message, promise); // the caller has the promise
         }
 
         @Override

@@ -8,6 +8,7 @@ import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.transaction.NestedCallFence;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -16,6 +17,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -42,7 +44,7 @@ record GuardedCall(
                         error -> IntStream.range(0, locks.size())
                                         .anyMatch(i ->
                                                 locks.executor(i).isRepairable().test(error))
-                                && !hasRun.get().getAsBoolean(),
+                                && !Objects.requireNonNull(hasRun.get()).getAsBoolean(),
                         error -> attempt(method, hasRun));
     }
 
@@ -56,8 +58,7 @@ record GuardedCall(
                 hasRun.set(() -> !opens
                         || IntStream.range(0, held.size())
                                 .filter(i -> GuardedLocking.canBeDue(held.get(i)))
-                                .noneMatch(i -> steps.get(i).fence() instanceof LockFence fence
-                                        && fence.needsAdvance(held.get(i))));
+                                .noneMatch(i -> needsAdvance(steps.get(i).fence(), held.get(i))));
                 return HAS_R2DBC && held.stream().anyMatch(Lease::isReentry)
                         ? checkNestedCalls(guards, held).thenMany(Flux.defer(method))
                         : method.get();
@@ -66,6 +67,10 @@ record GuardedCall(
                     ? GuardedLocking.beginningWithTransaction(steps, work)
                     : GuardedLocking.advancingFirst(steps, work);
         });
+    }
+
+    private static boolean needsAdvance(@Nullable LockFence fence, Lease lease) {
+        return fence != null && fence.needsAdvance(lease);
     }
 
     private Mono<List<Optional<FencingGuard>>> guards() {
