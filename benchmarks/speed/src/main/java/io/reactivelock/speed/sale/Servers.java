@@ -49,7 +49,9 @@ record Servers(Product product, String database, String redis) {
         URI uri = databaseUri();
         return "jdbc:" + uri.getScheme() + "://" + uri.getHost() + ":" + uri.getPort() + uri.getPath()
                 + "?user=" + uri.getUserInfo().replaceFirst(":", "&password=")
-                + (uri.getQuery() == null ? "" : "&" + uri.getQuery());
+                + (uri.getQuery() == null ? "" : "&" + uri.getQuery())
+                // MariaDB's driver would reject the self-signed certificate of MySQL. The other drivers use no TLS either.
+                + (product == Product.POSTGRESQL ? "" : "&sslMode=DISABLED");
     }
 
     /** Returns a client for statements outside the measurement. Each statement gets a new connection. */
