@@ -13,6 +13,7 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import java.util.List;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
+import reactor.netty.channel.AbortedException;
 
 final class ReactorSubject implements Subject {
     private final ConnectionPool pool;
@@ -82,6 +83,7 @@ final class ReactorSubject implements Subject {
 
     @Override
     public void close() {
-        pool.disposeLater().block(Patience.LIMIT);
+        // A driver fails to close a connection that the scenario has just cut.
+        pool.disposeLater().onErrorComplete(AbortedException.class).block(Patience.LIMIT);
     }
 }
