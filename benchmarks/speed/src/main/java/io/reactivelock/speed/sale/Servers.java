@@ -50,7 +50,8 @@ record Servers(Product product, String database, String redis) {
         return "jdbc:" + uri.getScheme() + "://" + uri.getHost() + ":" + uri.getPort() + uri.getPath()
                 + "?user=" + uri.getUserInfo().replaceFirst(":", "&password=")
                 + (uri.getQuery() == null ? "" : "&" + uri.getQuery())
-                // MariaDB's driver would reject the self-signed certificate of MySQL. The other drivers use no TLS either.
+                // MariaDB's driver would reject the self-signed certificate of MySQL. The other drivers use no TLS
+                // either.
                 + (product == Product.POSTGRESQL ? "" : "&sslMode=DISABLED");
     }
 
