@@ -1,4 +1,4 @@
-# The proofs that take too long for a pull request; docs/internals/build.md says what each one shows.
+# The proofs that take too long for a pull request; docs/internals/contributing.md says what each one shows.
 name: nightly
 
 on:

@@ -102,7 +102,7 @@ final class Summary {
         emulated().forEach(module -> lines.add("      " + module + " ran on an emulator of MongoDB"));
         if (!lines.isEmpty()) {
             lines.add(
-                    "docs/internals/build.md, \"Servers for tests\", has the command for each server. .ci/run fetches them, and runs their tests.");
+                    "docs/internals/contributing.md, \"Servers for tests\", has the command for each server. .ci/run fetches them, and runs their tests.");
             lines.add("");
         }
         return lines;

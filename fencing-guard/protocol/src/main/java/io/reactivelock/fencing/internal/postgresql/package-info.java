@@ -17,6 +17,9 @@
  *
  * <p>Many steps rely on one property of PostgreSQL: an error aborts the whole transaction. A statement can therefore be
  * pipelined behind its check, and still writes nothing if that check fails.
+ *
+ * <p>On R2DBC and Vert.x, a commit check and its {@code COMMIT} share one SQL string. Pgpool-II forwards that string
+ * only to the primary, and leaves the transaction open on a standby, so the manual requires pinning to the primary.
  */
 @NullMarked
 package io.reactivelock.fencing.internal.postgresql;
