@@ -101,7 +101,8 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
             Runnable work = () -> new Work(connections(), caller).run(write.steps()).run();
             List<String> locks = write.locks();
             Runnable call = switch (write.mode()) {
-                case FENCED, MINIMUM_HOLD -> () -> fenced(locks, work);
+                case FENCED -> () -> fenced(locks, work);
+                case MINIMUM_HOLD -> () -> minimumHold(locks.get(0), work);
                 case SHORT_WAIT -> () -> shortWait(locks.get(0), locks.get(locks.size() - 1), work);
                 case SHORT_LEASE -> () -> shortLease(locks.get(0), work);
                 case AUTO_COMMIT -> () -> autoCommit(locks.get(0), work);
@@ -121,6 +122,12 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
         @Locked(value = {"{first}", "{last}"}, waitTime = Write.SHORT_WAIT_TIME)
         @Transactional
         void shortWait(String first, String last, Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, holdAtLeast = Write.LEASE_TIME)
+        @Transactional
+        void minimumHold(String name, Runnable work) {
             work.run();
         }
 

@@ -157,7 +157,8 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
             List<String> locks = write.locks();
             // The annotation has no permits, and the guard fences no transaction of Hibernate without it.
             return switch (write.permits() > 0 ? Write.Mode.AUTO_COMMIT : write.mode()) {
-                case FENCED, MINIMUM_HOLD -> fenced(locks, work);
+                case FENCED -> fenced(locks, work);
+                case MINIMUM_HOLD -> minimumHold(locks.get(0), work);
                 case SHORT_WAIT -> shortWait(locks.get(0), locks.get(locks.size() - 1), work);
                 case SHORT_LEASE -> shortLease(locks.get(0), work);
                 case AUTO_COMMIT -> guard.withLock(client, write.requests().get(0), lease -> updates(write, lease, caller));
@@ -191,6 +192,12 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
         @Locked(value = {"{first}", "{last}"}, waitTime = Write.SHORT_WAIT_TIME)
         @WithTransaction
         Uni<Void> shortWait(String first, String last, Supplier<Uni<Void>> work) {
+            return work.get();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, holdAtLeast = Write.LEASE_TIME)
+        @WithTransaction
+        Uni<Void> minimumHold(String name, Supplier<Uni<Void>> work) {
             return work.get();
         }
 
