@@ -10,7 +10,6 @@ import static io.reactivelock.conformance.EntryPoint.REACTOR;
 import static io.reactivelock.conformance.EntryPoint.REACTOR_WITH_LOCK;
 import static io.reactivelock.conformance.EntryPoint.SPRING_BLOCKING;
 import static io.reactivelock.conformance.EntryPoint.SPRING_JPA;
-import static io.reactivelock.conformance.EntryPoint.SPRING_REACTIVE;
 import static io.reactivelock.conformance.EntryPoint.VERTX;
 import static io.reactivelock.conformance.EntryPoint.VERTX_WITH_LOCK;
 
@@ -44,7 +43,6 @@ public enum Difference {
             SPRING_JPA,
             QUARKUS_ORM),
     RETRIES_ADVANCE("Retry", Guarantee.FAILED_ADVANCE, JDBC_WITH_GUARD),
-    NO_MINIMUM_HOLD("No minimum hold", Guarantee.FAILED_ADVANCE, QUARKUS_REACTIVE, QUARKUS_ORM),
     MISSING_ROW("Missing row", Guarantee.FAILED_ADVANCE, SPRING_JPA),
     OWN_TRANSACTION(
             "Own transaction",
@@ -56,8 +54,6 @@ public enum Difference {
             MUTINY,
             MUTINY_WITH_LOCK),
     DETACHED_ENTITY("Detached entity", Guarantee.EARLIER_ENTITY, QUARKUS_REACTIVE),
-    NO_ENTITY_CACHE("No bypass", Guarantee.CACHED_ENTITY, SPRING_REACTIVE),
-    CACHED_READS("Cached reads", Guarantee.CACHED_ENTITY, SPRING_JPA, QUARKUS_REACTIVE, QUARKUS_ORM),
     STORE_IN_READINESS("Readiness", Guarantee.READINESS, QUARKUS_REACTIVE, QUARKUS_ORM);
 
     private final String title;

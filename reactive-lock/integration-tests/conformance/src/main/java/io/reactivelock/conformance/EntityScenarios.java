@@ -54,7 +54,7 @@ public interface EntityScenarios {
                 .succeeds();
         scene().deposit(account);
 
-        assertThat(hinted).hasValue(scene().has(Difference.CACHED_READS) ? 0 : SUCCESSORS_DEPOSIT);
+        assertThat(hinted).as("the balance that a cache hint reads").hasValue(0);
         assertThat(account.balance()).isEqualTo(SUCCESSORS_DEPOSIT + 1);
     }
 

@@ -1,6 +1,6 @@
 package io.reactivelock.conformance;
 
-/** A row of the manual's table of guarantees. */
+/** An entry on the manual's page of guarantees. */
 public enum Guarantee {
     EXCLUSION("Callers of one lock take turns, and time out if it stays busy"),
     STALE_HOLDER("A stale holder commits nothing, also after cleanup"),
@@ -26,7 +26,7 @@ public enum Guarantee {
     CONTEXT("The work keeps its caller's thread or context"),
 
     EARLIER_ENTITY("Saving an entity from before the lock loses no update", Contract.ENTITIES),
-    CACHED_ENTITY("Hibernate's second-level cache loses no update", Contract.FRAMEWORK),
+    CACHED_ENTITY("A holder bypasses Hibernate's second-level cache, unless it asks for it", Contract.ENTITIES),
     STARTUP("Startup needs neither Redis nor the database", Contract.FRAMEWORK),
     MISSING_SCHEMA("A missing schema that may not be created fails startup", Contract.FRAMEWORK),
     INVALID_LEASE_TIME("A lease time that the store rejects fails startup", Contract.FRAMEWORK),

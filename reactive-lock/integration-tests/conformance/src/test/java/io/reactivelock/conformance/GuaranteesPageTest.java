@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Keeps the manual's table of guarantees equal to the suite and its drivers. */
+/** Keeps the manual's page of guarantees equal to the suite and its drivers. */
 class GuaranteesPageTest {
     private static final Path ROOT = Path.of("../../..");
     private static final Path PAGE = ROOT.resolve("docs/guarantees.md");
@@ -34,12 +35,25 @@ class GuaranteesPageTest {
 
     private static final List<String> COLUMNS =
             Stream.of(EntryPoint.values()).map(EntryPoint::column).distinct().toList();
+    private static final List<String> EVERY_ENTRY_POINT = Collections.nCopies(COLUMNS.size(), "✓");
+    private static final List<String> SPRING_AND_QUARKUS = COLUMNS.stream()
+            .map(column -> column.matches("(Spring|Quarkus) .*") ? "✓" : "–")
+            .toList();
 
     @Test
-    void tableShowsEachGuaranteeAndDifference() throws IOException {
+    void listsShowTheGuaranteesWithoutDifferences() throws IOException {
+        assertThat(Files.readString(PAGE))
+                .contains("## Every entry point\n\n" + list(EVERY_ENTRY_POINT) + "\n")
+                .contains("## Spring and Quarkus\n\n" + list(SPRING_AND_QUARKUS) + "\n");
+    }
+
+    @Test
+    void tableShowsTheOtherGuarantees() throws IOException {
         String header = row("Guarantee", COLUMNS.stream()) + "|---".repeat(COLUMNS.size() + 1) + "|\n";
         String rows = Stream.of(Guarantee.values())
-                .map(guarantee -> row(guarantee.text(), COLUMNS.stream().map(column -> cell(guarantee, column))))
+                .filter(guarantee ->
+                        !List.of(EVERY_ENTRY_POINT, SPRING_AND_QUARKUS).contains(cells(guarantee)))
+                .map(guarantee -> row(guarantee.text(), cells(guarantee).stream()))
                 .collect(joining());
 
         assertThat(Files.readString(PAGE)).contains("\n\n" + header + rows + "\n");
@@ -104,6 +118,17 @@ class GuaranteesPageTest {
             }
         }
         return drivers;
+    }
+
+    private static String list(List<String> cells) {
+        return Stream.of(Guarantee.values())
+                .filter(guarantee -> cells(guarantee).equals(cells))
+                .map(guarantee -> "- " + guarantee.text() + ".\n")
+                .collect(joining());
+    }
+
+    private static List<String> cells(Guarantee guarantee) {
+        return COLUMNS.stream().map(column -> cell(guarantee, column)).toList();
     }
 
     private static String row(String title, Stream<String> cells) {

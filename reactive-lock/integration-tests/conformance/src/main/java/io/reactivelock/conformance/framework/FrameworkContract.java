@@ -170,12 +170,11 @@ public abstract class FrameworkContract {
     }
 
     @Scenario(Guarantee.CACHED_ENTITY)
-    void losesNoUpdateToTheEntityCachesOfTwoInstances(TestInfo test) {
-
+    void losesNoUpdateToTheEntityCachesOfTwoInstances() {
         assertThat(storedOfTenSales()).isEqualTo(10);
         assertThat(storedOfTenSales("reactive-lock.hibernate.bypass-cache=false") == 10)
-                .as("the control stores all sales")
-                .isEqualTo(differs(test, Difference.NO_ENTITY_CACHE));
+                .as("the control stores all sales, as it does only on R2DBC, which has no cache")
+                .isEqualTo(entryPoint() == EntryPoint.SPRING_REACTIVE);
     }
 
     @AfterEach
