@@ -14,9 +14,6 @@ import io.reactivelock.vertx.VertxLockClient;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.Future;
 import jakarta.enterprise.context.ApplicationScoped;
-import org.springframework.data.annotation.Id;
-import org.springframework.data.r2dbc.repository.R2dbcRepository;
-import org.springframework.data.relational.core.mapping.Table;
 import org.springframework.scheduling.annotation.Scheduled;
 import org.springframework.transaction.annotation.Transactional;
 import reactor.core.publisher.Flux;
@@ -36,8 +33,6 @@ abstract class Preamble {
     abstract Mono<Receipt> pay(Order order);
 }
 
-interface Shelf extends R2dbcRepository<Item, String> {}
-
 class Product extends PanacheEntityBase {
     int sold;
 }
@@ -45,14 +40,3 @@ class Product extends PanacheEntityBase {
 record Order(String id) {}
 
 record Receipt(String operation) {}
-
-@Table
-record Item(@Id String sku, int units) {
-    boolean inStock() {
-        return units > 0;
-    }
-
-    Item sold() {
-        return new Item(sku, units - 1);
-    }
-}
