@@ -27,6 +27,15 @@ final class Delivery implements Runnable {
         this.path = path;
     }
 
+    /** Returns the number of deliveries on this thread's stack around the innermost one. */
+    static int depth() {
+        int running = 0;
+        for (Delivery delivery = INNERMOST.get(); delivery != null; delivery = delivery.outer) {
+            running++;
+        }
+        return Math.max(0, running - 1);
+    }
+
     @Override
     public void run() {
         outer = INNERMOST.get();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntFunction;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -38,6 +39,14 @@ class DeepNestingTest {
         return level == LEVELS ? Flux.just(1, 2) : locks.withLockMany(named(level), lease -> many(level + 1));
     }
 
+    /** A future starts a new subscription, so no call finds the outer lease in its Context. */
+    private CompletableFuture<Integer> throughFutures(int level) {
+        return level == 4 * LEVELS
+                ? CompletableFuture.completedFuture(level)
+                : locks.withLock(named(level), lease -> Mono.fromFuture(throughFutures(level + 1)))
+                        .toFuture();
+    }
+
     @Test
     void withDifferentNames() {
         assertThat(one(0, DeepNestingTest::named).block(PATIENCE)).isEqualTo(LEVELS);
@@ -46,6 +55,11 @@ class DeepNestingTest {
     @Test
     void withReentries() {
         assertThat(one(0, level -> named(0).reentrant()).block(PATIENCE)).isEqualTo(LEVELS);
+    }
+
+    @Test
+    void withoutAContext() {
+        assertThat(throughFutures(0)).succeedsWithin(PATIENCE).isEqualTo(4 * LEVELS);
     }
 
     @Test
