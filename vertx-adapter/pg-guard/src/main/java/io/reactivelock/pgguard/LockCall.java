@@ -101,9 +101,7 @@ final class LockCall<T> implements GuardedLocking.Locks<T> {
             case WRITE_UNDER_SEVERAL ->
                 leases.untilLost(
                         token,
-                        Mono.firstWithSignal(
-                                cancelled.asMono().doOnSuccess(none -> leases.abandon(token)),
-                                Futures.onNewStack(work)));
+                        Mono.firstWithSignal(cancelled.asMono().doOnSuccess(none -> leases.abandon(token)), work));
         };
     }
 

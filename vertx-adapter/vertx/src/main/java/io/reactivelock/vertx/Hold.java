@@ -17,6 +17,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.SignalType;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * One client call, from its start until its lease ends. A future cannot be cancelled, so the call ends when its context
@@ -70,12 +71,24 @@ final class Hold<T> implements Closeable {
         call = answer;
         if (client.add(this)) {
             if (context.closeFuture().add(this)) {
-                attempt.subscribe(answer);
+                attempt.publishOn(Schedulers.fromExecutor(this::onNewStack)).subscribe(answer);
                 return result.future();
             }
             client.remove(this);
         }
         return Future.failedFuture(new LockClientDisposedException(lockName));
+    }
+
+    /**
+     * Keeps a result from completing its future on the current stack. A store in memory replies at once, so nested calls
+     * or a loop would overflow that stack. The future itself moves a result from another thread to the context. (G17)
+     */
+    private void onNewStack(Runnable result) {
+        if (context.inThread()) {
+            context.runOnContext(nothing -> result.run());
+        } else {
+            result.run();
+        }
     }
 
     /** Drops the result, and removes the close hooks if the call got no lease. */
@@ -108,9 +121,9 @@ final class Hold<T> implements Closeable {
         return client.isClosed() || context.closeFuture().isClosed();
     }
 
-    /** Runs the work on the context, unless the lease was lost in the meantime. */
+    /** Runs the work in a new task of the context, unless the lease was lost in the meantime. (G17) */
     Mono<T> work(VertxLease granted, Function<? super VertxLease, ? extends Future<T>> work) {
-        return Mono.create(sink -> context.emit(null, nothing -> {
+        return Mono.create(sink -> context.runOnContext(nothing -> {
             if (!granted.ofEngine().isValid()) {
                 sink.success(); // the engine reports the loss
                 return;

@@ -11,8 +11,6 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.publisher.MonoSink;
-import reactor.core.scheduler.Scheduler;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
@@ -49,13 +47,6 @@ public final class Futures {
     private static <T> Future<T> start(Mono<T> call, Promise<T> result) {
         call.subscribe(result::complete, result::fail, result::tryComplete);
         return result.future();
-    }
-
-    /** Starts a call and delivers its result in new tasks of the current context, so that nesting fills no stack. */
-    public static <T> Mono<T> onNewStack(Mono<T> call) {
-        ContextInternal context = Objects.requireNonNull(ContextInternal.current());
-        Scheduler tasks = Schedulers.fromExecutor(task -> context.runOnContext(nothing -> task.run()));
-        return call.subscribeOn(tasks).publishOn(tasks);
     }
 
     /** Adapts a user's work. The protocol calls it with a reply, and replies arrive on the borrower's context. */
