@@ -33,6 +33,7 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /** The features that only R2DBC has: the Reactor Context, cancels, and statement binding. */
 public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContract<D> {
@@ -144,6 +145,16 @@ public abstract class R2dbcContract<D extends GuardDatabase> extends GuardContra
                     "would wait for itself");
         }
         await(nested.call(r2dbc, resource, first, Mono.just(1L)));
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void acceptsACallWithTheContextOfAFinishedWrite(Call later) { // E21
+        await(r2dbc.advance(resource, first));
+
+        await(r2dbc.<ContextView>write(resource, first, connection -> Mono.deferContextual(Mono::just))
+                .flatMap(kept ->
+                        later.call(r2dbc, resource, first, Mono.just(1L)).contextWrite(kept)));
     }
 
     @ParameterizedTest

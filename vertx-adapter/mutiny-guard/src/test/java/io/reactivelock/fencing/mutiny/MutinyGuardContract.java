@@ -371,6 +371,27 @@ abstract class MutinyGuardContract {
 
     @ParameterizedTest
     @EnumSource
+    void aTaskWithTheContextOfAFinishedWriteTakesTheSameLockAgain(Client client) { // E21
+        CompletableFuture<io.smallrye.mutiny.Context> kept = new CompletableFuture<>();
+        Uni<Boolean> keep = Uni.createFrom().context(context -> Uni.createFrom().item(kept.complete(context)));
+        LockRequest reentrant = request.reentrant();
+        Uni<Object> sale = shop.guard.withLock(
+                locks,
+                reentrant,
+                lease -> write(client, lease, sell -> sell.get().call(() -> keep)));
+        await(shop.guard.withLock(locks, reentrant, outer -> sale));
+
+        sale.awaitUsing(kept.join()).atMost(PATIENCE);
+        shop.guard
+                .lockAndWrite(locks, request, this::sell)
+                .awaitUsing(kept.join())
+                .atMost(PATIENCE);
+
+        assertThat(sold()).isEqualTo(3);
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void onlyAnUncheckedWriteSurvivesATakeoverOfItsEnclosingLock(Client client) { // E23
         Uni<Object> sale = locked(lease -> write(client, lease, Supplier::get));
         Uni<Object> call = shop.guard.withLock(

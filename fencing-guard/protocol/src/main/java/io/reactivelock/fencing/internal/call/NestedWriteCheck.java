@@ -4,6 +4,8 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import java.util.Collection;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
@@ -14,48 +16,53 @@ import reactor.util.context.ContextView;
 /**
  * Prevents a self-deadlock. A write locks its resource's fence, so a nested call for the same resource would wait for
  * it on another connection, while the write waits for that call. {@code SqlGuard} and {@code TransactionLock} put this
- * immutable key into the Reactor Context of the user's work, and reject calls that find it there.
+ * immutable key into the Reactor Context of the user's work, and reject calls that find it there while it runs.
  *
  * @param database the source of connections, which identifies the database and so the fences
  * @param resource the resource that is being written, or "lock " and the key of a {@code TransactionLock}
  */
 public record NestedWriteCheck(Object database, String resource) {
-    /** Marks the Context of the work with this key. */
+    /** Marks the Context of the work with this key, until the work ends. */
     public <C, T> Function<C, Publisher<T>> mark(Function<? super C, ? extends Publisher<? extends T>> work) {
-        return connection -> mark(database, List.of(resource), work.apply(connection), true);
+        return connection -> Flux.using(
+                () -> new AtomicBoolean(true),
+                isRunning -> Flux.<T>from(work.apply(connection))
+                        .contextWrite(context -> context.put(this, (BooleanSupplier) isRunning::get)),
+                isRunning -> isRunning.set(false));
     }
 
-    /** Marks the Context of a transaction's work with the key of each resource. */
+    /** Marks the Context of a transaction's work with the key of each resource, until the work ends. */
     public static <T> Publisher<T> mark(
-            Object database, Collection<String> resources, Publisher<? extends T> work, Object transaction) {
+            Object database,
+            Collection<String> resources,
+            Publisher<? extends T> work,
+            GuardTransaction<?> transaction) {
+        BooleanSupplier isRunning = transaction::isWorkRunning;
         return Flux.<T>from(work).contextWrite(context -> {
             Context marked = context;
             for (String resource : resources) {
-                marked = marked.put(new NestedWriteCheck(database, resource), transaction);
+                marked = marked.put(new NestedWriteCheck(database, resource), isRunning);
             }
             return marked;
         });
     }
 
-    /**
-     * Returns whether a Context belongs to a {@code SqlGuard} write whose work is still running. Detached work can
-     * outlive its write.
-     */
+    /** Returns whether a Context belongs to marked work that is still running. Detached work can outlive its write. */
     public boolean isInsideOpenWrite(ContextView context) {
-        return context.getOrDefault(this, null) instanceof GuardTransaction<?> write && write.isWorkRunning();
+        return context.getOrDefault(this, null) instanceof BooleanSupplier isRunning && isRunning.getAsBoolean();
     }
 
-    /** Rejects the call if its Context has the mark. That applies even if the marked write has already ended. */
+    /** Rejects the call inside the marked work. Once that has ended, its transaction no longer waits for the call. */
     public <T> Mono<T> rejectInside(String description, Mono<T> call) {
-        return Mono.deferContextual(context -> context.hasKey(this) ? Mono.error(nested(description)) : call);
+        return rejectInside(database, List.of(resource), description, call);
     }
 
-    /** Rejects the call if its Context has the mark of any of the resources. */
+    /** Rejects the call inside work that is marked with any of the resources. */
     public static <T> Mono<T> rejectInside(
             Object database, Collection<String> resources, String description, Mono<T> call) {
         return Mono.deferContextual(context -> {
             for (String resource : resources) {
-                if (context.hasKey(new NestedWriteCheck(database, resource))) {
+                if (new NestedWriteCheck(database, resource).isInsideOpenWrite(context)) {
                     return Mono.error(nested(description));
                 }
             }

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.util.context.ContextView;
 
 abstract class TransactionLockContract extends ToolScenarios {
     final TransactionLock locks = TransactionLock.create(pool, PATIENT);
@@ -129,6 +130,14 @@ abstract class TransactionLockContract extends ToolScenarios {
         assertThat(locks.withLock(name, it -> locks.withLock(name + ":other", its -> Mono.just(1)))
                         .block(PATIENCE))
                 .isEqualTo(1);
+    }
+
+    @Test
+    void acceptsACallWithTheContextOfAFinishedOne() { // E21
+        Mono<Integer> again = locks.<ContextView>withLock(name, it -> Mono.deferContextual(Mono::just))
+                .flatMap(kept -> locks.withLock(name, it -> Mono.just(1)).contextWrite(kept));
+
+        assertThat(again.block(PATIENCE)).isEqualTo(1);
     }
 
     @Test
