@@ -27,6 +27,10 @@ public final class Caller {
     private static final Set<String> BLOCKING =
             Set.of("io.smallrye.mutiny.operators.uni.UniBlockingAwait", "io.smallrye.mutiny.helpers.BlockingIterable");
 
+    /** These options spare the JVM the lookup of each frame's method, and the test for reflection. */
+    private static final StackWalker STACK = StackWalker.getInstance(
+            Set.of(StackWalker.Option.DROP_METHOD_INFO, StackWalker.Option.SHOW_REFLECT_FRAMES));
+
     private final @Nullable EventLoop loop;
 
     private Caller(@Nullable EventLoop loop) {
@@ -152,7 +156,6 @@ public final class Caller {
      */
     private static boolean isAwaited() {
         return Infrastructure.canCallerThreadBeBlocked()
-                && StackWalker.getInstance()
-                        .walk(frames -> frames.anyMatch(frame -> BLOCKING.contains(frame.getClassName())));
+                && STACK.walk(frames -> frames.anyMatch(frame -> BLOCKING.contains(frame.getClassName())));
     }
 }
