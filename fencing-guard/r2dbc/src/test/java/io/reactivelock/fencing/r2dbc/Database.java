@@ -278,7 +278,7 @@ public final class Database implements GuardDatabase {
 
     @Override
     public int commitBytes() {
-        return 6 + PostgresFence.commit().length(); // type, length, the text and a zero
+        return 6 + PostgresFence.commit(true).length(); // type, length, the text and a zero
     }
 
     @Override

@@ -123,6 +123,17 @@ class OpeningRequestTest extends EntryFixture {
     }
 
     @Test
+    void aNewFenceStartsAboveTheFloor() { // E19
+        GuardVersion.CURRENT.start(database);
+        long floor = 4_000_000_000_000_000_000L;
+        database.execute("SELECT fencing_guard_raise(" + floor + ")");
+
+        String token = locked("c", "SELECT token FROM fencing_guard WHERE resource = 'c'");
+
+        assertThat(Long.parseLong(token)).isGreaterThan(floor);
+    }
+
+    @Test
     void onlyTheWorkRunsAtTheIsolationLevelOfTheSession() { // E7
         GuardVersion.CURRENT.start(database);
         unlocked(connection ->

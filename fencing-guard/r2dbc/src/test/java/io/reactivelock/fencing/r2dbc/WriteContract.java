@@ -165,6 +165,19 @@ public abstract class WriteContract<D extends GuardDatabase> extends GuardContra
             super(pair);
         }
 
+        @ParameterizedTest
+        @ValueSource(strings = {"COMMIT AND CHAIN", "/* next */ ABORT AND CHAIN"})
+        void commitsNoTransactionThatTheWorkHasChained(String end) { // E5
+            await(guard.advance(resource, first));
+
+            assertFails(
+                    guard.write(
+                            resource, first, connection -> connection.run(end).then(insert(connection, "unguarded"))),
+                    Kind.PERMANENT,
+                    "ended the transaction");
+            assertThat(written()).isZero();
+        }
+
         @Test
         void workThatGoesOnAfterAFailedStatementIsNotCommitted() { // E9
             await(guard.advance(resource, first));

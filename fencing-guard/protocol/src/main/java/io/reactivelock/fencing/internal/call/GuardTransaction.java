@@ -7,6 +7,7 @@ import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.Reply;
 import io.reactivelock.fencing.internal.session.RequestBarrier;
 import io.reactivelock.fencing.internal.session.Sql;
+import io.reactivelock.fencing.internal.text.UserStatement;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -30,6 +31,7 @@ import reactor.util.context.Context;
 public final class GuardTransaction<C> {
     private final Plan plan;
     private final MonitoredSession<C> monitored;
+    private final CallRunner<C> runner;
     private final Dialect dialect;
 
     private final Context context;
@@ -37,6 +39,8 @@ public final class GuardTransaction<C> {
     private Supplier<Disposable> keepAlive = Disposables::disposed;
 
     private volatile @Nullable RequestBarrier barrier;
+    private volatile boolean hasSeenSql;
+    private volatile boolean hasSeenEnd;
     private boolean rejectsTransactionControl;
     private boolean hasLockTimeout;
     private @Nullable Sql statementBeforeCommit;
@@ -77,6 +81,7 @@ public final class GuardTransaction<C> {
     GuardTransaction(Plan plan, MonitoredSession<C> monitored, CallRunner<C> runner, Context context) {
         this.plan = plan;
         this.monitored = monitored;
+        this.runner = runner;
         this.dialect = runner.dialect();
 
         this.context = context;
@@ -125,6 +130,24 @@ public final class GuardTransaction<C> {
     /** Returns whether a user's work has had the connection, and so could have ended the transaction. */
     public boolean hasStartedWork() {
         return barrier != null;
+    }
+
+    /**
+     * Returns whether the work's SQL is known to have left the transaction open. The JDBC guard's proxies do not report
+     * their SQL.
+     */
+    public boolean isKnownOpen() {
+        return hasSeenSql && !hasSeenEnd;
+    }
+
+    private void inspect(RequestBarrier barrier, String sql) {
+        if (rejectsTransactionControl && dialect.endsTransaction(sql)) {
+            throw barrier.rejectSql();
+        }
+        if (runner.read(UserStatement.NONE, sql).ends()) {
+            hasSeenEnd = true;
+        }
+        hasSeenSql = true;
     }
 
     boolean isWorkRunning() {
@@ -206,9 +229,7 @@ public final class GuardTransaction<C> {
                 new RequestBarrier(plan.description(), monitored.session(), monitored.pendingCalls, true);
         barrier.cancelledIf(monitored::isCancelled);
         this.barrier = barrier;
-        if (rejectsTransactionControl) {
-            barrier.rejectSqlIf(dialect::endsTransaction);
-        }
+        barrier.onSql(sql -> inspect(barrier, sql));
         Disposable keepAlives = keepAlive.get();
         Mono<T> value = firstValue(monitored.session().handle(barrier), work);
         // The work gets the subscriber's own Context back, in which its onErrorContinue still applies. (G11)

@@ -84,6 +84,12 @@ final class FenceSql {
      */
     static final String COMMIT = FenceFunction.STILL_PASSED.call() + "; COMMIT";
 
+    /** Has no effect, but fails in an aborted transaction, which a COMMIT would roll back without an error. */
+    static final String UNLESS_ABORTED = "UNLISTEN reactive_lock_commit";
+
+    /** Replaces {@link #COMMIT} if the transaction is known to be the one that has passed the check. */
+    static final String COMMIT_KNOWN = UNLESS_ABORTED + "; COMMIT";
+
     /** Fails outside a transaction, where a row lock would end with its statement. Inside one, it blocks no writer. */
     static final String STILL_OPEN = "LOCK TABLE ONLY fencing_guard IN ACCESS SHARE MODE";
 

@@ -249,9 +249,11 @@ public final class PostgresFence {
 
     /**
      * {@return a commit that succeeds only if the transaction has passed a check} Send its two statements as one text.
+     *
+     * @param isKnownOpen whether nothing can have ended the transaction since its check, which saves a call
      */
-    public static String commit() {
-        return FenceSql.COMMIT;
+    public static String commit(boolean isKnownOpen) {
+        return isKnownOpen ? FenceSql.COMMIT_KNOWN : FenceSql.COMMIT;
     }
 
     /**

@@ -6,8 +6,8 @@ import io.reactivelock.shared.internal.FailureReason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -39,7 +39,7 @@ public final class RequestBarrier {
     private volatile @Nullable FencingGuardException misuse;
 
     private volatile Function<Throwable, Mono<Throwable>> errorTranslator = Mono::just;
-    private volatile Predicate<String> isRejectedSql = sql -> false;
+    private volatile Consumer<String> sqlListener = sql -> {};
     private volatile BooleanSupplier isCancelled = () -> false;
 
     /**
@@ -152,17 +152,20 @@ public final class RequestBarrier {
                         + "; complete the work to commit, or fail it to roll back");
     }
 
-    /** Sets the test of {@link #inspect}. */
-    public void rejectSqlIf(Predicate<String> endsTransaction) {
-        isRejectedSql = endsTransaction;
+    /** Sets the listener of {@link #inspect}. */
+    public void onSql(Consumer<String> listener) {
+        sqlListener = listener;
     }
 
-    /** Records a misuse and throws if the SQL matches the test of {@link #rejectSqlIf}. By default, none does. */
+    /** Shows the work's SQL to the listener before it is sent. The listener may throw to reject it. */
     public void inspect(String sql) {
-        if (isRejectedSql.test(sql)) {
-            throw recordMisuse("the statement would have ended the transaction, which only the guard may do"
-                    + "; complete the work to commit, or fail it to roll back");
-        }
+        sqlListener.accept(sql);
+    }
+
+    /** Returns the error for SQL that would end the transaction, and records it as {@link #misuse()}. */
+    public FencingGuardException rejectSql() {
+        return recordMisuse("the statement would have ended the transaction, which only the guard may do"
+                + "; complete the work to commit, or fail it to roll back");
     }
 
     /** Sets the test for cancelled work. Its next statement can race with the cancellation, which needs no warning. */

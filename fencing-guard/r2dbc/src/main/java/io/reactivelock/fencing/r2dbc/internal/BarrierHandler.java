@@ -87,7 +87,7 @@ final class BarrierHandler extends Handle {
     protected @Nullable Object call(Method method, @Nullable Object[] arguments) throws ReflectiveOperationException {
         String name = method.getName();
         Object receiver = target;
-        if ((name.equals("createStatement") || name.equals("add"))
+        if ((name.equals("createStatement") || name.equals("add") || name.equals("copyIn"))
                 && arguments != null
                 && arguments[0] instanceof String sql) {
             barrier.inspect(sql);
