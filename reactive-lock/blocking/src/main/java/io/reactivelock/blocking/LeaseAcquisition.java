@@ -62,7 +62,7 @@ final class LeaseAcquisition {
             Optional<Lease> lease = attempt.run(this, grant.request());
             try {
                 if (lease.isPresent() && fence.needsAdvance(lease.get())) {
-                    advance(fence, grant, lease.get());
+                    advance(fence, lease.get(), request.waitTime());
                 }
                 return lease;
             } catch (RefusedGrantException refused) {
@@ -73,8 +73,7 @@ final class LeaseAcquisition {
         }
     }
 
-    private void advance(LockFence fence, GrantRetry grant, Lease lease) throws InterruptedException {
-        Duration limit = grant.request().waitTime();
+    private void advance(LockFence fence, Lease lease, Duration limit) throws InterruptedException {
         boolean advanced = false;
         try {
             wait.await(fence.advance(List.of(lease))

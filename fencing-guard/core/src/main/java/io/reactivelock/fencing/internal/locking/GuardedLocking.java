@@ -44,6 +44,7 @@ public final class GuardedLocking<T> {
     private final List<Step<T>> steps;
     private final boolean beginsWithTransaction;
     private final Function<List<Lease>, ? extends Publisher<? extends T>> work;
+    private final Recovery<T> recovery;
 
     /** The {@code withLock} of any API. It must cancel the work before it reports a loss, and pass on a cancellation. */
     @FunctionalInterface
@@ -63,6 +64,13 @@ public final class GuardedLocking<T> {
         }
     }
 
+    /** Continues a call that has failed and has released its locks. */
+    @FunctionalInterface
+    public interface Recovery<T> {
+        /** @param hasBegun whether the user's code may have run */
+        Flux<T> after(Throwable error, boolean hasBegun);
+    }
+
     /**
      * One lock of a call.
      *
@@ -78,16 +86,18 @@ public final class GuardedLocking<T> {
     private GuardedLocking(
             List<Step<T>> steps,
             boolean beginsWithTransaction,
-            Function<List<Lease>, ? extends Publisher<? extends T>> work) {
+            Function<List<Lease>, ? extends Publisher<? extends T>> work,
+            Recovery<T> recovery) {
         this.steps = steps;
         this.beginsWithTransaction = beginsWithTransaction;
         this.work = work;
+        this.recovery = recovery;
     }
 
     /** Returns a call that commits its advances before it calls the work. */
     public static <T> Flux<T> advancingFirst(
             List<Step<T>> steps, Function<List<Lease>, ? extends Publisher<? extends T>> work) {
-        return new GuardedLocking<T>(steps, false, work).run();
+        return recovering(steps, false, work, (error, hasBegun) -> fail(error));
     }
 
     /**
@@ -96,7 +106,16 @@ public final class GuardedLocking<T> {
      */
     public static <T> Flux<T> beginningWithTransaction(
             List<Step<T>> steps, Function<List<Lease>, ? extends Publisher<? extends T>> work) {
-        return new GuardedLocking<T>(steps, true, work).run();
+        return recovering(steps, true, work, (error, hasBegun) -> fail(error));
+    }
+
+    /** Returns either kind of call, which passes its error to a recovery. */
+    public static <T> Flux<T> recovering(
+            List<Step<T>> steps,
+            boolean beginsWithTransaction,
+            Function<List<Lease>, ? extends Publisher<? extends T>> work,
+            Recovery<T> recovery) {
+        return new GuardedLocking<T>(steps, beginsWithTransaction, work, recovery).attempt(Map.of());
     }
 
     /**
@@ -120,16 +139,12 @@ public final class GuardedLocking<T> {
         return List.copyOf(byName.values());
     }
 
-    private Flux<T> run() {
-        return attempt(Map.of());
-    }
-
     private Flux<T> attempt(Map<Integer, GrantRetry> retries) {
         return Flux.defer(() -> new Attempt(retries).run());
     }
 
     /** Signals any error, even one that Reactor would throw as fatal. */
-    private Flux<T> fail(Throwable error) {
+    private static <T> Flux<T> fail(Throwable error) {
         return Flux.<T>error(error).hide();
     }
 
@@ -155,7 +170,7 @@ public final class GuardedLocking<T> {
         private Flux<T> retryIfRefused(Throwable error) {
             Integer position = refused;
             if (position == null) {
-                return fail(error);
+                return recovery.after(error, hasBegun());
             }
             Step<T> step = steps.get(position);
             GrantRetry last = retries.getOrDefault(
@@ -167,7 +182,7 @@ public final class GuardedLocking<T> {
                 changed.put(position, next);
                 return attempt(changed);
             };
-            return last.failed(error, again, GuardedLocking.this::fail);
+            return last.failed(error, again, GuardedLocking::fail);
         }
 
         private Flux<T> lockNext(List<Lease> outer, JointRelease outerReleases) {
@@ -253,7 +268,7 @@ public final class GuardedLocking<T> {
      * Returns whether a transaction can carry the advance of a lease. A nested call may join a transaction, so that none
      * opens for it. The record of an advance is found by its token's lock name, which an application's own lease can lack.
      */
-    public static boolean canBeDue(Lease lease) {
+    private static boolean canBeDue(Lease lease) {
         FencingToken token = lease.token();
         return !lease.isReentry() && lease.name().equals(token.lock()) && !KnownTokens.isShared(token);
     }

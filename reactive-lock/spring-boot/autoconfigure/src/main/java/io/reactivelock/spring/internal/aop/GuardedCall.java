@@ -7,17 +7,14 @@ import io.reactivelock.fencing.internal.locking.GuardedLocking;
 import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.transaction.NestedCallFence;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -38,39 +35,32 @@ record GuardedCall(
 
     /** Starts again if the guard's schema was gone, unless the method may have run. */
     Flux<Object> run(Supplier<Publisher<Object>> method) {
-        AtomicReference<BooleanSupplier> hasRun = new AtomicReference<>(() -> false);
-        return attempt(method, hasRun)
-                .onErrorResume(
-                        error -> IntStream.range(0, locks.size())
-                                        .anyMatch(i ->
-                                                locks.executor(i).isRepairable().test(error))
-                                && !Objects.requireNonNull(hasRun.get()).getAsBoolean(),
-                        error -> attempt(method, hasRun));
+        return attempt(
+                method,
+                (error, hasBegun) -> isRepairable(error) && !hasBegun
+                        ? attempt(method, (second, hasRun) -> Flux.error(second))
+                        : Flux.error(error));
     }
 
-    private Flux<Object> attempt(Supplier<Publisher<Object>> method, AtomicReference<BooleanSupplier> hasRun) {
+    private boolean isRepairable(Throwable error) {
+        return IntStream.range(0, locks.size())
+                .anyMatch(i -> locks.executor(i).isRepairable().test(error));
+    }
+
+    private Flux<Object> attempt(Supplier<Publisher<Object>> method, GuardedLocking.Recovery<Object> recovery) {
         return guards().flatMapMany(guards -> {
-            List<GuardedLocking.Step<Object>> steps = IntStream.range(0, locks.size())
-                    .mapToObj(i -> step(i, guards.get(i)))
-                    .toList();
-            boolean opens = guards.stream().flatMap(Optional::stream).allMatch(opensFor);
-            Function<List<Lease>, Publisher<Object>> work = held -> {
-                hasRun.set(() -> !opens
-                        || IntStream.range(0, held.size())
-                                .filter(i -> GuardedLocking.canBeDue(held.get(i)))
-                                .noneMatch(i -> needsAdvance(steps.get(i).fence(), held.get(i))));
-                return HAS_R2DBC && held.stream().anyMatch(Lease::isReentry)
-                        ? checkNestedCalls(guards, held).thenMany(Flux.defer(method))
-                        : method.get();
-            };
-            return opens
-                    ? GuardedLocking.beginningWithTransaction(steps, work)
-                    : GuardedLocking.advancingFirst(steps, work);
+            List<GuardedLocking.Step<Object>> steps = new ArrayList<>(locks.size());
+            boolean opens = true;
+            for (Optional<FencingGuard> guard : guards) {
+                steps.add(step(steps.size(), guard));
+                opens = opens && guard.map(opensFor::test).orElse(true);
+            }
+            Function<List<Lease>, Publisher<Object>> work =
+                    held -> HAS_R2DBC && held.stream().anyMatch(Lease::isReentry)
+                            ? checkNestedCalls(guards, held).thenMany(Flux.defer(method))
+                            : method.get();
+            return GuardedLocking.recovering(steps, opens, work, recovery);
         });
-    }
-
-    private static boolean needsAdvance(@Nullable LockFence fence, Lease lease) {
-        return fence != null && fence.needsAdvance(lease);
     }
 
     private Mono<List<Optional<FencingGuard>>> guards() {
