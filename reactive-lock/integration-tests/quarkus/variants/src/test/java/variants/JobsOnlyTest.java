@@ -32,6 +32,13 @@ class JobsOnlyTest {
             runs.add("blocking");
         }
 
+        /** Startup accepts it, because the minimum hold keeps the other instances from repeating it. */
+        @Scheduled(cron = "0 0 3 1 1 ? 2099")
+        @Locked(value = "job:held", holdAtLeast = "10s", fenced = false)
+        void held() {
+            runs.add("held");
+        }
+
         @Scheduled(every = "P365D")
         @Locked(value = "job:reactive", oncePerPeriod = true, fenced = false)
         Uni<Void> reactive() {
