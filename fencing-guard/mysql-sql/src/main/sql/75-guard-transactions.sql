@@ -42,13 +42,7 @@ BEGIN
     IF v_is_turn THEN
         SET @fencing_guard_turn = NULL;
     END IF;
-    BEGIN
-        -- in auto-commit, a savepoint ends with its own statement
-        DECLARE EXIT HANDLER FOR 1305
-            SIGNAL SQLSTATE 'FG003' SET MYSQL_ERRNO = 31103, MESSAGE_TEXT = 'no transaction is open';
-        SAVEPOINT fencing_guard_probe;
-        RELEASE SAVEPOINT fencing_guard_probe;
-    END;
+    CALL fencing_guard_require_transaction_v1();
     IF VERSION() NOT LIKE '%MariaDB%' THEN
         -- MySQL detaches a prepared XA transaction from its session, which then serves other work. The check of such a
         -- transaction gets a deadline in 100 years, so that no release ends that session. The probe always fails: for
@@ -111,12 +105,7 @@ CREATE PROCEDURE IF NOT EXISTS fencing_guard_check_shared_v1(
     p_leases MEDIUMTEXT CHARACTER SET ascii, p_lock_seconds INT, p_in_cluster BOOLEAN)
 SQL SECURITY INVOKER
 BEGIN
-    BEGIN
-        DECLARE EXIT HANDLER FOR 1305
-            SIGNAL SQLSTATE 'FG003' SET MYSQL_ERRNO = 31103, MESSAGE_TEXT = 'no transaction is open';
-        SAVEPOINT fencing_guard_probe;
-        RELEASE SAVEPOINT fencing_guard_probe;
-    END;
+    CALL fencing_guard_require_transaction_v1();
     BEGIN
         DECLARE EXIT HANDLER FOR SQLEXCEPTION BEGIN
             ROLLBACK AND NO CHAIN NO RELEASE;
@@ -168,10 +157,12 @@ END
 -- After entering a lease, the session needs fencing_guard_check_and_commit_v1 or fencing_guard_leave_v1.
 -- It turns auto-commit off, so that statements after an unexpected end of the transaction are not committed. After an
 -- error other than 1568, the client rolls back and resets the session. The reply's first column is 1 if the work must
--- run or else 0, followed by the session's address for KILL. The second lists the terminated sessions.
+-- run or else 0, followed by the session's address for KILL. The second lists the terminated sessions. Without
+-- p_replies, the reply has a row only if that list is not empty.
 CREATE PROCEDURE IF NOT EXISTS fencing_guard_begin_v1(
     p_resource VARBINARY(1536), p_token BIGINT, p_holder BINARY(16), p_role INT, p_leases MEDIUMTEXT CHARACTER SET ascii,
-    p_lease_millis BIGINT, p_lock_seconds INT, p_idle_seconds INT, p_grace_millis INT, p_operation VARBINARY(1536))
+    p_lease_millis BIGINT, p_lock_seconds INT, p_idle_seconds INT, p_grace_millis INT, p_operation VARBINARY(1536),
+    p_replies BOOLEAN)
 SQL SECURITY INVOKER
 BEGIN
     DECLARE v_timeout BIGINT DEFAULT @@session.innodb_lock_wait_timeout;
@@ -229,8 +220,10 @@ BEGIN
         END;
     END IF;
     SAVEPOINT fencing_guard;
-    SELECT CONCAT_WS(' ', v_first, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun,
-        CONCAT(',', v_ended) AS ended;
+    IF p_replies OR LENGTH(v_ended) > 0 THEN
+        SELECT CONCAT_WS(' ', v_first, CONNECTION_ID(), UUID_SHORT() >> 24, @@port, @@hostname) AS begun,
+            CONCAT(',', v_ended) AS ended;
+    END IF;
 END
 //
 

@@ -91,11 +91,17 @@ final class MySqlSessionKiller {
      * has a known session.
      */
     private static Optional<MySqlAddress> address(MonitoredSession<?> monitored) {
-        return monitored
-                .pinnedSession()
-                .map(MySqlAddress::parse)
-                .or(() -> MySqlSessions.directAddress(
-                        monitored.session().identity(), monitored.session().handshakeSessionId()));
+        return monitored.pinnedSession().map(MySqlAddress::parse).or(() -> directAddress(monitored));
+    }
+
+    /** Tells whether the session can be killed even if the begin of its transaction does not reply with its address. */
+    static boolean knowsAddress(MonitoredSession<?> monitored) {
+        return monitored.session().keepsSession() && directAddress(monitored).isPresent();
+    }
+
+    private static Optional<MySqlAddress> directAddress(MonitoredSession<?> monitored) {
+        return MySqlSessions.directAddress(
+                monitored.session().identity(), monitored.session().handshakeSessionId());
     }
 
     private Mono<Void> onSecondConnection(
