@@ -33,6 +33,7 @@ class SharedLeasesTest {
     private static final String PERMIT = "CONCAT(HEX('a'), ':20:', RPAD('02', 32, '0'), ':2,')";
     private static final String CHECK = "CALL fencing_guard_hold_v1(" + PERMIT + ", 'check', 1, FALSE)";
     private static final String COMMIT = "CALL fencing_guard_hold_v1(" + PERMIT + ", 'commit', 1, FALSE)";
+    private static final String OWN_CHECK = "CALL fencing_guard_check_shared_v1(" + PERMIT + ", 1, FALSE)";
     private static final String BEFORE_PROCEDURE =
             "CALL fencing_guard_hold_statement_v1(" + PERMIT + ", 'alone', 1, FALSE)";
     private static final String EARLIER_WRITER = "CALL fencing_guard_enter_one_v1('a', 10, X'01', 'advance', 100, 0)";
@@ -95,6 +96,45 @@ class SharedLeasesTest {
         assertThatThrownBy(() -> run(connect(), LATER_WRITER)).hasMessageMatching(".*(Lock wait|can still commit).*");
 
         assertThat(fences()).doesNotContain("30");
+    }
+
+    /** The first holder commits at once, so that only the second one keeps the writer out. */
+    @ParameterizedTest
+    @CsvSource({"true, READ COMMITTED", "false, READ COMMITTED", "true, REPEATABLE READ"})
+    void theFirstWriterWaitsForCallersThatHaveCheckedWithoutAFence(boolean isUsual, String level) // E1
+            throws SQLException {
+        String writer = isUsual ? LATER_WRITER : "CALL fencing_guard_advance_v1('a', 30, X'03', 1, 0)";
+        Connection first = written(level);
+        Connection second = written(level);
+        run(first, OWN_CHECK);
+        run(second, OWN_CHECK);
+        run(first, "COMMIT");
+
+        assertThatThrownBy(() -> run(connect(), writer)).hasMessageContaining("Lock wait");
+        assertThat(fences()).isEmpty();
+
+        run(second, "COMMIT");
+        database.execute(writer);
+        assertThat(sales()).isEqualTo(2);
+        assertThat(fences()).containsExactly("30");
+        assertThat(database.execute("SELECT 1 FROM fencing_guard_operation")).isEmpty();
+    }
+
+    @Test
+    void aCallersCheckWithoutAFenceDoesNotDelayOtherResources() throws SQLException {
+        run(written("READ COMMITTED"), OWN_CHECK);
+
+        for (int i = 0; i < 8; i++) {
+            database.execute(LATER_WRITER.replace("'a',", "'b" + i + "',"));
+        }
+
+        assertThat(database.execute("SELECT 1 FROM fencing_guard WHERE token = 30"))
+                .hasSize(8);
+    }
+
+    @Test
+    void aCallerChecksWithoutAFenceInAReadOnlyTransaction() throws SQLException {
+        run(connect(), "START TRANSACTION READ ONLY", OWN_CHECK, "COMMIT");
     }
 
     @ParameterizedTest
