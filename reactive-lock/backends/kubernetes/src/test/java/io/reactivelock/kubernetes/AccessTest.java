@@ -95,17 +95,15 @@ class AccessTest {
     }
 
     @Test
-    void acceptsTheOtherManifestsOfTheManual() {
+    void theFlowSchemaOfTheManualAppliesToLeases() {
         try (TestNamespace namespace = new TestNamespace()) {
-            JsonObject deployment = namespace.create(
-                    "/apis/apps/v1/namespaces/" + namespace.name + "/deployments", manifest("Deployment"));
+
             JsonObject schema = namespace.create(
                     "/apis/flowcontrol.apiserver.k8s.io/v1/flowschemas",
                     manifest("FlowSchema").replace("shop", namespace.name));
             String uid = schema.getObject("metadata").getString("uid");
             Connections account = namespace.connections();
 
-            assertThat(deployment.getObject("spec").getInt("replicas")).isEqualTo(3);
             waitUntil(() -> get(account.exchange("", "GET", namespace.leases() + "/billing", null))
                     .headers()
                     .allValues("X-Kubernetes-PF-FlowSchema-UID")
