@@ -88,7 +88,7 @@ class LockBeans {
         String host = redis.apply("hosts");
         if (host.isEmpty()) {
             throw new IllegalStateException(
-                    "The locks have no store. Set reactive-lock.redis.url or quarkus.redis.hosts,"
+                    "The locks have no store. Set reactive-lock.redis.url (or quarkus.redis.hosts, with the Redis extension),"
                             + " set reactive-lock.store=jdbc to keep them in the default datasource, or"
                             + " produce a LockBackend");
         }
