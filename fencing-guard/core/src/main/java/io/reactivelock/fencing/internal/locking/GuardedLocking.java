@@ -67,7 +67,7 @@ public final class GuardedLocking<T> {
     /** Continues a call that has failed and has released its locks. */
     @FunctionalInterface
     public interface Recovery<T> {
-        /** @param hasBegun whether the user's code may have run */
+        /** Returns the rest of the call. {@code hasBegun} tells whether the user's code may have run. */
         Flux<T> after(Throwable error, boolean hasBegun);
     }
 
