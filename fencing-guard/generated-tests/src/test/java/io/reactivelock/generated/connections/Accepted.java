@@ -116,8 +116,8 @@ enum Accepted {
     AUTO_COMMIT_AFTER_BEGIN(
             Effect.OTHER_MODE,
             "On MySQL and MariaDB, `@@autocommit` is 0 after a `BEGIN` and during a checked stream, and a savepoint"
-                    + " begins a transaction. In that state, your `commit()`, `rollback()` or `setAutoCommit(true)`"
-                    + " reaches the server, where the plain driver would ignore the call or throw. Connector/J with"
+                    + " begins a transaction. In that state, your `commit()`, `rollback()`, `setSavepoint()` or"
+                    + " `setAutoCommit(true)` reaches the server, where the plain driver would ignore the call or throw. Connector/J with"
                     + " `useLocalTransactionState` also sends these calls after an error, and MariaDB's driver behind"
                     + " an open cursor. This matters only if your code relies on such a call having no effect.",
             "DDL or a deadlock would otherwise return the session to auto-commit, where nothing is checked."),

@@ -66,7 +66,7 @@ final class JdbcCalls {
         calls.add(Call.of(topic, name, action, traits));
     }
 
-    private void addEnd(Topic topic, String name, Action<JdbcSide> action, Trait... traits) {
+    private void addControl(Topic topic, String name, Action<JdbcSide> action, Trait... traits) {
         Call<JdbcSide> end = Call.of(topic, name, action, traits);
         calls.add(driver == JdbcDriver.PGJDBC ? end : end.meeting(Accepted.AUTO_COMMIT_AFTER_BEGIN));
     }
@@ -103,20 +103,21 @@ final class JdbcCalls {
 
     private void addTransactions() {
         add(TRANSACTIONS, "setAutoCommit(false)", s -> s.connection.setAutoCommit(false), Trait.MANUAL, Trait.BEGINS);
-        addEnd(
+        addControl(
                 TRANSACTIONS,
                 "setAutoCommit(true)",
                 s -> s.connection.setAutoCommit(true),
                 Trait.AUTOMATIC,
                 Trait.COMMITS);
-        addEnd(TRANSACTIONS, "commit()", s -> s.connection.commit(), Trait.COMMITS);
-        addEnd(TRANSACTIONS, "rollback()", s -> s.connection.rollback());
+        addControl(TRANSACTIONS, "commit()", s -> s.connection.commit(), Trait.COMMITS);
+        addControl(TRANSACTIONS, "rollback()", s -> s.connection.rollback());
         add(TRANSACTIONS, "getAutoCommit()", s -> {
             // HikariCP answers for a connection that it has evicted only if somebody has changed the mode before
             s.see(s.connection.isClosed() ? "closed" : s.connection.getAutoCommit());
         });
-        add(SAVEPOINTS, "setSavepoint()", s -> s.savepoint = s.connection.setSavepoint(), Trait.OPENS);
-        add(SAVEPOINTS, "setSavepoint(name)", s -> s.savepoint = s.connection.setSavepoint("written"), Trait.OPENS);
+        addControl(SAVEPOINTS, "setSavepoint()", s -> s.savepoint = s.connection.setSavepoint(), Trait.OPENS);
+        addControl(
+                SAVEPOINTS, "setSavepoint(name)", s -> s.savepoint = s.connection.setSavepoint("written"), Trait.OPENS);
         add(SAVEPOINTS, "rollback(savepoint)", s -> {
             if (s.savepoint != null) {
                 s.connection.rollback(s.savepoint);
@@ -182,7 +183,7 @@ final class JdbcCalls {
                 s.see(call.getInt(1));
             }
         });
-        addEnd(STATEMENTS, "commit() through the connection of a result", s -> {
+        addControl(STATEMENTS, "commit() through the connection of a result", s -> {
             try (Statement statement = s.connection.createStatement();
                     ResultSet rows = statement.executeQuery("SELECT 1")) {
                 rows.getStatement().getConnection().commit();

@@ -128,10 +128,13 @@ record OtherModes<S extends Side>(Sequence<S> sequence, List<Outcome> outcomes, 
                                 || (call(index).has(Trait.OPENS) && isManual(index) && followsStatement(index))
                         : meetsCheck(index);
             case EARLY_BEGIN -> isManual(index) && failsItself(index);
-            default ->
-                call(index).topic() == Topic.SAVEPOINTS
-                        ? isManual(index)
-                        : (followsBegin(index) && differsItself(index)) || isSkippedByDriver(index);
+            default -> {
+                boolean differsAfterBegin = followsBegin(index) && differsItself(index);
+                if (call(index).topic() != Topic.SAVEPOINTS) {
+                    yield differsAfterBegin || isSkippedByDriver(index);
+                }
+                yield sequence.setup() instanceof R2dbcSetup ? isManual(index) : differsAfterBegin && !isManual(index);
+            }
         };
     }
 
