@@ -36,19 +36,27 @@ public record FenceReader(Function<List<String>, Mono<Reply>> highestTokens) {
     /** @param highest the fence as {@code token@holder}, or an empty string if there is none */
     private record Fence(String resource, FencingToken own, String highest) {
         /** A read-only server replies with a word instead of a token, which proves nothing. */
+        boolean isUnknown() {
+            return !highest.isEmpty() && !highest.contains("@");
+        }
+
         boolean isBelow() {
-            return highest.isEmpty()
-                    || (highest.contains("@") && token(highest).orElseThrow().value() < own.value());
+            return token(highest).map(token -> token.value() < own.value()).orElse(true);
         }
 
         boolean isOwn() {
-            return token(highest)
-                    .filter(token ->
-                            token.value() == own.value() && token.holder().equals(own.holder()))
-                    .isPresent();
+            return !isUnknown()
+                    && token(highest)
+                            .filter(token -> token.value() == own.value()
+                                    && token.holder().equals(own.holder()))
+                            .isPresent();
         }
 
         void requireOwn() {
+            if (isUnknown()) {
+                String message = "the fence of resource '" + excerpt(resource) + "' is on a read-only server";
+                throw new FencingGuardException(Kind.TRANSIENT, message + "; try again", null);
+            }
             if (KnownTokens.isShared(own) && isBelow()) {
                 return;
             }
