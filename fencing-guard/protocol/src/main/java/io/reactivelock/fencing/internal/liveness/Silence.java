@@ -1,6 +1,7 @@
 package io.reactivelock.fencing.internal.liveness;
 
 import io.reactivelock.fencing.internal.session.PendingCalls;
+import io.reactivelock.sql.internal.drivers.LostPackets;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -27,12 +28,9 @@ final class Silence {
      */
     private static final int LIMIT_AFTER_LEASE_LOSS = 15;
 
-    /** The number of unacknowledged TCP retransmissions that prove a connection dead. */
-    private static final int RETRANSMISSIONS = 7;
-
     /**
-     * The time that those retransmissions take on a fast network. It is the minimum silence even if the operating
-     * system retransmits faster.
+     * The time that {@link LostPackets#DEAD} retransmissions take on a fast network. It is the minimum silence even if
+     * the operating system retransmits faster.
      */
     private static final int RETRANSMISSION_TICKS = 25;
 
@@ -162,7 +160,7 @@ final class Silence {
      * @param packets the retransmissions or keep-alives in a row that the peer has not answered
      */
     synchronized boolean isProvenDead(int packets) {
-        boolean isDead = Math.min(unanswered, packets) >= RETRANSMISSIONS && length >= RETRANSMISSION_TICKS;
+        boolean isDead = Math.min(unanswered, packets) >= LostPackets.DEAD && length >= RETRANSMISSION_TICKS;
         unanswered = packets;
         return isDead;
     }

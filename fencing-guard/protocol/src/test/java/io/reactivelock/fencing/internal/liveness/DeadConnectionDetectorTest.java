@@ -106,7 +106,9 @@ class DeadConnectionDetectorTest {
     private Mono<LostPackets> readSockets() {
         readings++;
         String row = String.format(
-                Locale.ROOT, "0: 0100007F:C350 0100007F:1538 01 00000020:00000000 01:00000A00 %08X 1000 0 1", repeats);
+                Locale.ROOT,
+                "0: 0100007F:C350 0100007F:1538 01 00000020:00000000 01:00000A00 %08X 1000 0 1 2 0 20",
+                repeats);
         return readingTakes.thenReturn(LostPackets.of(Set.of(PORTS), Stream.of(row)));
     }
 

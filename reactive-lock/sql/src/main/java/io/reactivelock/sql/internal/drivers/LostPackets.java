@@ -24,6 +24,12 @@ import reactor.core.scheduler.Schedulers;
  */
 public final class LostPackets {
 
+    /** The number of unacknowledged retransmissions that prove a connection dead. */
+    public static final int DEAD = 7;
+
+    /** The retransmission timeout that {@link #DEAD} retransmissions leave on a fast network, in units of 10 ms. */
+    private static final int DEAD_TIMEOUT = 2560;
+
     private static final List<Path> TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
     /** The value of the {@code st} column for an established connection. */
     private static final String ESTABLISHED = "01";
@@ -66,19 +72,28 @@ public final class LostPackets {
         }
     }
 
-    /** Parses rows of {@code /proc/net/tcp}. The seventh column counts retransmissions, and the ninth counts probes. */
+    /** Parses rows of {@code /proc/net/tcp}. */
     public static LostPackets of(Set<DriverSocket.Ports> wanted, Stream<String> rows) {
         LostPackets found = new LostPackets();
-        rows.map(row -> row.trim().split(" +", 10))
-                .filter(columns -> columns.length > 8 && columns[3].equals(ESTABLISHED))
+        rows.map(row -> row.trim().split(" +", 14))
+                .filter(columns -> columns.length > 12 && columns[3].equals(ESTABLISHED))
                 .forEach(columns -> {
                     DriverSocket.Ports ports = new DriverSocket.Ports(port(columns[1]), port(columns[2]));
                     if (wanted.contains(ports)) {
-                        int packets = Math.max(Integer.parseInt(columns[6], 16), Integer.parseInt(columns[8]));
-                        found.unanswered.merge(ports, packets, Math::min);
+                        found.unanswered.merge(ports, unanswered(columns), Math::min);
                     }
                 });
         return found;
+    }
+
+    /**
+     * Reads the counts of retransmissions and probes. After an outage, Linux takes its length for the round-trip time,
+     * and retransmits only once in up to two minutes. Data that waits for such a timer counts as {@link #DEAD}.
+     */
+    private static int unanswered(String[] columns) {
+        int counted = Math.max(Integer.parseInt(columns[6], 16), Integer.parseInt(columns[8]));
+        boolean isBackedOff = columns[5].startsWith("01:") && Integer.parseInt(columns[12]) >= DEAD_TIMEOUT;
+        return isBackedOff ? Math.max(counted, DEAD) : counted;
     }
 
     private static int port(String address) {

@@ -130,6 +130,16 @@ class DriverSocketTest {
     }
 
     @Test
+    void countsDataAsLostIfAnEarlierOutageHasInflatedItsTimeout() { // G13
+        String inflated = row("01", "00000000", 0).replace(" 20 4", " 12000 4");
+
+        assertThat(unanswered(inflated)).isEqualTo(LostPackets.DEAD);
+        assertThat(unanswered(inflated.replace(" 01:", " 02:")))
+                .as("all data is acknowledged")
+                .isZero();
+    }
+
+    @Test
     void blamesNoSocketForAnotherOneWithTheSamePorts() { // G13
         assertThat(unanswered(row("01", "00000009", 0), row("01", "00000000", 0)))
                 .isZero();
