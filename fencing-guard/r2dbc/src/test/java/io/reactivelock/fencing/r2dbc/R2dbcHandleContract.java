@@ -146,6 +146,21 @@ public abstract class R2dbcHandleContract<D extends GuardDatabase> extends Handl
             assertThat(written()).isEqualTo(2);
         }
 
+        @Test
+        void commitsNoTransactionThatAnUnwrappedConnectionHasChained() throws ClassNotFoundException { // E5
+            Class<?> driver = Class.forName("io.r2dbc.postgresql.PostgresqlConnection");
+
+            Mono<Long> call = r2dbc.write(resource, first, tx -> {
+                Connection bare = (Connection) Objects.requireNonNull(((Wrapped<?>) tx).unwrap(driver));
+                return rows(bare.createStatement("ROLLBACK AND CHAIN").execute())
+                        .then(rows(tx.createStatement(insert).bind(0, resource).execute()));
+            });
+
+            assertFails(call, Kind.PERMANENT, "ended the transaction");
+
+            assertThat(written()).isZero();
+        }
+
         private Mono<Long> copy(PostgresqlConnection driver) {
             return driver.copyIn("COPY log (resource) FROM STDIN")
                     .from(Mono.fromSupplier(() -> Unpooled.wrappedBuffer(resource.getBytes(UTF_8))))

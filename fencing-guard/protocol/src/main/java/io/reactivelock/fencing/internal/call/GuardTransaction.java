@@ -41,6 +41,7 @@ public final class GuardTransaction<C> {
     private volatile @Nullable RequestBarrier barrier;
     private volatile boolean hasSeenSql;
     private volatile boolean hasSeenEnd;
+    private boolean tracksEnd;
     private boolean rejectsTransactionControl;
     private boolean hasLockTimeout;
     private @Nullable Sql statementBeforeCommit;
@@ -132,25 +133,32 @@ public final class GuardTransaction<C> {
         return barrier != null;
     }
 
+    /** Classifies the work's SQL for {@link #isKnownOpen}. */
+    public void trackEnd() {
+        tracksEnd = true;
+    }
+
     /**
-     * Returns whether the work's SQL is known to have left the transaction open. The JDBC guard's proxies do not report
-     * their SQL.
+     * Returns whether the work's SQL is known to have left the transaction open. The JDBC guard's proxies and unwrapped
+     * objects do not report their SQL.
      */
     public boolean isKnownOpen() {
-        return hasSeenSql && !hasSeenEnd;
+        return hasSeenSql && !hasSeenEnd && !Objects.requireNonNull(barrier).isBypassed();
     }
 
     private void inspect(RequestBarrier barrier, String sql) {
         if (rejectsTransactionControl && dialect.endsTransaction(sql)) {
             throw barrier.rejectSql();
         }
-        if (runner.read(UserStatement.NONE, sql).ends()) {
-            hasSeenEnd = true;
+        if (tracksEnd) {
+            if (runner.read(UserStatement.NONE, sql).ends()) {
+                hasSeenEnd = true;
+            }
+            hasSeenSql = true;
         }
-        hasSeenSql = true;
     }
 
-    boolean isWorkRunning() {
+    public boolean isWorkRunning() {
         RequestBarrier current = barrier;
         return current != null && !current.isRevoked();
     }

@@ -4,9 +4,7 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
 import java.util.Collection;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.reactivestreams.Publisher;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -22,22 +20,10 @@ import reactor.util.context.ContextView;
  * @param resource the resource that is being written, or "lock " and the key of a {@code TransactionLock}
  */
 public record NestedWriteCheck(Object database, String resource) {
-    /** Marks the Context of the work with this key, until the work ends. */
-    public <C, T> Function<C, Publisher<T>> mark(Function<? super C, ? extends Publisher<? extends T>> work) {
-        return connection -> Flux.using(
-                () -> new AtomicBoolean(true),
-                isRunning -> Flux.<T>from(work.apply(connection))
-                        .contextWrite(context -> context.put(this, (BooleanSupplier) isRunning::get)),
-                isRunning -> isRunning.set(false));
-    }
 
-    /** Marks the Context of a transaction's work with the key of each resource, until the work ends. */
+    /** Marks the Context of a work with the key of each resource. A mark counts only while the work is running. */
     public static <T> Publisher<T> mark(
-            Object database,
-            Collection<String> resources,
-            Publisher<? extends T> work,
-            GuardTransaction<?> transaction) {
-        BooleanSupplier isRunning = transaction::isWorkRunning;
+            Object database, Collection<String> resources, Publisher<? extends T> work, BooleanSupplier isRunning) {
         return Flux.<T>from(work).contextWrite(context -> {
             Context marked = context;
             for (String resource : resources) {

@@ -43,6 +43,9 @@ public abstract class Handle implements InvocationHandler {
                 case "equals" -> proxy == arguments[0];
                 case "hashCode" -> System.identityHashCode(proxy);
                 default -> {
+                    if (method.getName().equals("unwrap")) {
+                        barrier.noteBypass();
+                    }
                     Object value = call(method, arguments);
                     // A fluent method returns the driver's own object, with which the work would bypass the barrier.
                     yield value == target ? proxy : value;

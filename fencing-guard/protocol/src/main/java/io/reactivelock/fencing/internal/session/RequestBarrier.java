@@ -34,6 +34,7 @@ public final class RequestBarrier {
     private final List<Request> running = new ArrayList<>(2);
     private volatile boolean isRevoked;
     private volatile boolean hasFailedRequest;
+    private volatile boolean isBypassed;
 
     /** The work's attempt to end its transaction. It prevents the commit, even if the work has caught the error. */
     private volatile @Nullable FencingGuardException misuse;
@@ -160,6 +161,15 @@ public final class RequestBarrier {
     /** Shows the work's SQL to the listener before it is sent. The listener may throw to reject it. */
     public void inspect(String sql) {
         sqlListener.accept(sql);
+    }
+
+    /** Records that the work has unwrapped a proxy, so that {@link #inspect} may not see all of its SQL. */
+    void noteBypass() {
+        isBypassed = true;
+    }
+
+    public boolean isBypassed() {
+        return isBypassed;
     }
 
     /** Returns the error for SQL that would end the transaction, and records it as {@link #misuse()}. */

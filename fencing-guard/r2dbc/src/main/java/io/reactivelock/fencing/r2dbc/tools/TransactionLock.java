@@ -11,8 +11,10 @@ import io.reactivelock.fencing.r2dbc.tools.ToolDialect.NameLock;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import org.reactivestreams.Publisher;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
@@ -180,14 +182,12 @@ public final class TransactionLock {
     private <T> Mono<T> inTransaction(
             NameLock locks, Mode mode, Function<? super Connection, ? extends Publisher<? extends T>> work) {
         Objects.requireNonNull(work, "work");
-        List<NestedWriteCheck> marks = locks.keys().stream()
-                .map(key -> new NestedWriteCheck(pool, "lock " + key))
-                .toList();
-        Function<Connection, Publisher<T>> marked = connection -> GuardTransaction.start(connection, work);
-        for (NestedWriteCheck mark : marks) {
-            marked = mark.mark(marked);
-        }
-        Function<Connection, Publisher<T>> whenLocked = marked;
+        List<String> keys = locks.keys().stream().map(key -> "lock " + key).toList();
+        Function<Connection, Publisher<T>> whenLocked = connection -> Flux.using(
+                () -> new AtomicBoolean(true),
+                isRunning ->
+                        NestedWriteCheck.<T>mark(pool, keys, GuardTransaction.start(connection, work), isRunning::get),
+                isRunning -> isRunning.set(false));
         Mono<T> call = dialect.leases()
                 .inLockingTransaction(
                         locks.description(),
@@ -195,9 +195,6 @@ public final class TransactionLock {
                                 .apply(connection, isLimited && mode.waits() ? Mode.WAIT_IN_LIMITED : mode)
                                 .filter(all -> all)
                                 .flatMapMany(all -> whenLocked.apply(connection)));
-        for (NestedWriteCheck mark : marks) {
-            call = mark.rejectInside(locks.description(), call);
-        }
-        return call;
+        return NestedWriteCheck.rejectInside(pool, keys, locks.description(), call);
     }
 }
