@@ -194,8 +194,7 @@ public final class FencedSessions {
         Uni<T> call = Caller.uni(caller -> caller.sessionState()
                 .flatMap(state -> Mono.deferContextual(context -> {
                     if (!state.hasTransaction()) {
-                        return caller.<T>work(
-                                () -> new SessionTransaction(unit, bypassesCache, ownContext(), tokens).around(write));
+                        return new SessionTransaction(unit, bypassesCache, ownContext(), tokens).around(write);
                     }
                     Mutiny.Session current = unit.current();
                     return operation == null

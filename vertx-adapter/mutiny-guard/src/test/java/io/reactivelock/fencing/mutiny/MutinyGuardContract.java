@@ -18,6 +18,7 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.smallrye.mutiny.Multi;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.helpers.test.AssertSubscriber;
+import io.smallrye.mutiny.subscription.Cancellable;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -140,6 +141,39 @@ abstract class MutinyGuardContract {
                 .isInstanceOf(FencingGuardException.class)
                 .hasMessageContaining("the work has ended");
         assertThat(sold()).isOne();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void commitsNothingIfTheWorkEndsRightAfterItsCancellation(Client client) { // B7
+        CompletableFuture<Void> hasSold = new CompletableFuture<>();
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        Uni<Object> sale = shop.guard.withLock(
+                locks,
+                request,
+                lease -> write(
+                        client,
+                        lease,
+                        sell -> sell.get()
+                                .chain(() -> Uni.createFrom().emitter(work -> {
+                                    var unused = end.thenRun(() -> work.complete(null));
+                                    hasSold.complete(null);
+                                }))));
+
+        await(shop.request(() -> {
+            Context caller = Vertx.currentContext();
+            Cancellable call = sale.subscribe().with(item -> {}, hasSold::completeExceptionally);
+            return Uni.createFrom()
+                    .completionStage(hasSold)
+                    .emitOn(task -> caller.runOnContext(nothing -> task.run()))
+                    .invoke(() -> {
+                        call.cancel();
+                        end.complete(null);
+                    });
+        }));
+
+        await(locked(next -> Uni.createFrom().voidItem())); // its advance waits for the end of the transaction
+        assertThat(sold()).isZero();
     }
 
     @ParameterizedTest

@@ -61,7 +61,7 @@ public final class Caller {
 
     /** Runs a task at a caller from {@link #onCopy}, and at once if this thread is its event loop. */
     public void now(Runnable task) {
-        Objects.requireNonNull(loop).now(task);
+        Objects.requireNonNull(loop).enter(task);
     }
 
     /** Queues a task at a caller from {@link #onCopy}. */
@@ -103,9 +103,16 @@ public final class Caller {
 
     /** Calls the function, and subscribes to its result and cancels it, at this caller. */
     public <T> Mono<T> work(Supplier<Uni<? extends T>> work) {
-        return loop == null
-                ? Bridge.mono(work.get())
-                : onEventLoop(Bridge.mono(Uni.createFrom().deferred(work)), v -> {});
+        return loop == null ? Bridge.mono(work.get()) : onEventLoop(Mono.defer(() -> start(work)), v -> {});
+    }
+
+    /** Signals anything that the function throws. Reactor would rethrow an {@code Error}, and the call would hang. */
+    private static <T> Mono<T> start(Supplier<Uni<? extends T>> work) {
+        try {
+            return Bridge.mono(work.get());
+        } catch (Throwable e) {
+            return Mono.<T>error(e).hide();
+        }
     }
 
     public <T> Flux<T> workMany(Supplier<Multi<? extends T>> work) {

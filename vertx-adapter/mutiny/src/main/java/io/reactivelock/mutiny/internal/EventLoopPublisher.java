@@ -30,7 +30,7 @@ final class EventLoopPublisher<T> extends Flux<T> {
     public void subscribe(CoreSubscriber<? super T> downstream) {
         Relay relay = new Relay(downstream);
         downstream.onSubscribe(relay);
-        relay.onLoop(() -> {
+        loop.enter(() -> {
             if (!relay.isCancelled) {
                 source.subscribe(relay);
             }
@@ -57,7 +57,7 @@ final class EventLoopPublisher<T> extends Flux<T> {
 
         @Override
         public void onSubscribe(Subscription subscription) {
-            onLoop(() -> {
+            loop.enter(() -> {
                 if (cancellation.replace(subscription::cancel)) {
                     demand.set(subscription);
                 }
@@ -66,14 +66,14 @@ final class EventLoopPublisher<T> extends Flux<T> {
 
         @Override
         public void request(long count) {
-            onLoop(() -> demand.request(count));
+            loop.enter(() -> demand.request(count));
         }
 
         /** A call's cancel reaches its work without a second hop, so the work ends before the lock is released. */
         @Override
         public void cancel() {
             isCancelled = true;
-            onLoop(cancellation::dispose);
+            loop.enter(cancellation::dispose);
         }
 
         @Override
@@ -104,14 +104,6 @@ final class EventLoopPublisher<T> extends Flux<T> {
                     signal.run();
                 }
             });
-        }
-
-        private void onLoop(Runnable task) {
-            if (loop.isCurrent()) {
-                task.run();
-            } else {
-                loop.later(task);
-            }
         }
 
         private void inOrder(Runnable signal) {

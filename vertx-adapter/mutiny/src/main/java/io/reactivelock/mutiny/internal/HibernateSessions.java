@@ -86,7 +86,7 @@ final class HibernateSessions {
                 .map(Supplier::get)
                 .max(Comparator.naturalOrder())
                 .orElseThrow());
-        return Mono.fromDirect(new EventLoopPublisher<>(state, new EventLoop(context), dropped -> {}));
+        return Mono.fromDirect(new EventLoopPublisher<>(state, new EventLoop(context, false), dropped -> {}));
     }
 
     /** Lets Hibernate store a value as it stores a session, because its versions have different places for them. */
