@@ -19,7 +19,7 @@ public enum Guarantee {
     PAUSED_HOLDER("A paused holder loses its row locks"),
     HIGHER_FENCE("A call recovers if the lock store has lost its tokens"),
     FAILED_ADVANCE("A failed advance fails the call and frees the lock"),
-    STRICT_DEFAULT("A default of SERIALIZABLE applies to the work, and fails no advance"),
+    STRICT_DEFAULT("A database that defaults to SERIALIZABLE uses it for the work, and fences still advance"),
     LATE_STATEMENT("Nothing is written through the work's connection or lease after the call"),
     LOCK_IN_TRANSACTION("A lock inside a transaction is rejected"),
     ENFORCED_TABLE("An enforced table accepts only the holder's writes"),
@@ -28,12 +28,12 @@ public enum Guarantee {
     EARLIER_ENTITY("Saving an entity from before the lock loses no update", Contract.ENTITIES),
     CACHED_ENTITY("A holder bypasses Hibernate's second-level cache, unless it asks for it", Contract.ENTITIES),
     STARTUP("Startup needs neither Redis nor the database", Contract.FRAMEWORK),
-    MISSING_SCHEMA("A missing schema that may not be created fails startup", Contract.FRAMEWORK),
+    MISSING_SCHEMA("Startup fails if the schema is missing and may not be created", Contract.FRAMEWORK),
     INVALID_LEASE_TIME("A lease time that the store rejects fails startup", Contract.FRAMEWORK),
     FENCING_REQUIRED("Locked writes fail while the schema is missing", Contract.FRAMEWORK),
     READINESS("An outage of the lock store shows in the health check", Contract.FRAMEWORK),
     JOB_OUTAGE("A job waits for the lock store and the database", Contract.FRAMEWORK),
-    SCHEDULE_OFF("With the schedule off, each direct call of a job runs", Contract.FRAMEWORK);
+    SCHEDULE_OFF("If a job's schedule is disabled, its method runs each time you call it", Contract.FRAMEWORK);
 
     private final String text;
     private final Contract contract;
