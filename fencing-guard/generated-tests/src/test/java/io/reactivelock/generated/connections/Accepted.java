@@ -23,7 +23,7 @@ enum Accepted {
     REVIVING_TEXT(
             Effect.OTHER_ERROR,
             "On PostgreSQL, an SQL string with `ROLLBACK TO SAVEPOINT`, a write and `COMMIT` fails with `25P02` in a"
-                    + " failed transaction that has not entered its resources. Only a rollback of the whole"
+                    + " failed transaction that has not yet checked its tokens. Only a rollback of the whole"
                     + " transaction may follow.",
             "The guard cannot check a failed transaction, and the string would revive and commit it."),
     UNCHECKABLE(
@@ -78,7 +78,8 @@ enum Accepted {
             "The guard cannot tell them from a transaction that the procedure has left open."),
     COMMITTING_PROCEDURE(
             Effect.REFUSED,
-            "A procedure that commits is rejected where its session cannot enter the resource, as behind a pooler.",
+            "A procedure that commits is rejected where its session cannot hold the resource's advisory lock, as behind"
+                    + " a pooler.",
             "Its later transactions would run without a check."),
     OPEN_AT_CLOSE(
             Effect.ROLLED_BACK,
