@@ -24,7 +24,11 @@ record Takeover(Scene scene, Account account) {
         boolean isTakenOver = account.tryTakeOver();
         pause.resume();
         if (isTakenOver) {
-            holder.failure().isInstanceOf(StaleTokenException.class);
+            // With innodb_snapshot_isolation, MariaDB rejects a reader's UPDATE before the guard checks the commit.
+            holder.failure()
+                    .satisfiesAnyOf(
+                            error -> assertThat(error).isInstanceOf(StaleTokenException.class),
+                            error -> assertThat(error).hasMessageContaining("Record has changed since last read"));
         } else {
             Patience.outcome(holder.result());
             account.takeOver();
