@@ -156,7 +156,7 @@ abstract class MutinyGuardContract {
                         lease,
                         sell -> sell.get()
                                 .chain(() -> Uni.createFrom().emitter(work -> {
-                                    var unused = end.thenRun(() -> work.complete(null));
+                                    var _ = end.thenRun(() -> work.complete(null));
                                     hasSold.complete(null);
                                 }))));
 
