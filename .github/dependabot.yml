@@ -19,10 +19,3 @@ updates:
     groups:
       actions:
         patterns: ['*']
-  - package-ecosystem: npm
-    directory: /docs/site
-    schedule:
-      interval: weekly
-    groups:
-      site:
-        patterns: ['*']

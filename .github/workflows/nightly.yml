@@ -45,13 +45,6 @@ jobs:
           distribution: temurin
           java-version: '25'
           cache: maven
-      # this part ends with docs/site/build
-      - if: matrix.part == 'release'
-        uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
-        with:
-          node-version: '26'
-          cache: npm
-          cache-dependency-path: docs/site/package-lock.json
       - run: REACTIVELOCK_ETCD_EXECUTABLE=$(.ci/etcd 3.6.6) .ci/fetch >> "$GITHUB_ENV"
       # the runner's image has Chrome and its driver; a missing driver fails here, and skips no test
       - run: test -x "$CHROMEWEBDRIVER/chromedriver"
