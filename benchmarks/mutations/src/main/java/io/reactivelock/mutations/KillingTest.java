@@ -22,7 +22,7 @@ record KillingTest(String module, String type, String method) {
             "reactive-lock/core/src/test",
             "reactive-lock/backends/record/src/test",
             "fencing-guard/r2dbc/src/test",
-            "fencing-guard/generated-tests/src/test");
+            "fencing-guard/tests/src/test");
 
     static KillingTest parse(String text) {
         Matcher matcher = FORM.matcher(text);

@@ -22,12 +22,12 @@ class GuaranteesPageTest {
     private static final Path ROOT = Path.of("../../..");
     private static final Path PAGE = ROOT.resolve("docs/guarantees.md");
     private static final List<String> DRIVER_FOLDERS = List.of(
-            "fencing-guard/generated-tests",
-            "vertx-adapter/generated-tests",
-            "reactive-lock/spring-boot/generated-tests",
-            "reactive-lock/integration-tests/quarkus/reactive",
-            "reactive-lock/integration-tests/quarkus/orm",
-            "reactive-lock/integration-tests/quarkus/processes");
+            "fencing-guard/tests",
+            "vertx-adapter/tests",
+            "reactive-lock/spring-boot/tests",
+            "reactive-lock/quarkus/tests/reactive",
+            "reactive-lock/quarkus/tests/orm",
+            "reactive-lock/quarkus/tests/processes");
 
     /** An entry point in the list of an {@code @EnumSource}, or one that a test returns or passes to its superclass. */
     private static final Pattern DRIVEN =

@@ -73,7 +73,7 @@ class PomsTest {
         boolean isPublished() {
             return !folder.startsWith("benchmarks")
                     && !folder.startsWith("reactive-lock/integration-tests")
-                    && !folder.endsWith("/generated-tests")
+                    && !folder.matches(".*/tests(/.*)?")
                     && !folder.endsWith("/example")
                     && !folder.endsWith("/demo")
                     && !folder.endsWith("/command");

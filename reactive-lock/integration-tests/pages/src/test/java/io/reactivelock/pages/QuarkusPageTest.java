@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 @DisplayName("The page about Quarkus")
 class QuarkusPageTest {
     private static final String PAGE = "docs/quarkus.md";
-    private static final Path APPLICATIONS = Pages.ROOT.resolve("reactive-lock/integration-tests/quarkus");
+    private static final Path APPLICATIONS = Pages.ROOT.resolve("reactive-lock/quarkus/tests");
 
     @ParameterizedTest
     @CsvSource({"orm, Hibernate ORM", "reactive, Hibernate Reactive"})

@@ -26,7 +26,7 @@
  *       each part of a batch.
  * </ol>
  *
- * <p>{@code LeasedResultsContract} tests this path on each driver, and {@code fencing-guard/generated-tests} compares
+ * <p>{@code LeasedResultsContract} tests this path on each driver, and {@code fencing-guard/tests} compares
  * it with the plain drivers. A workaround names the driver version that these tests use; others may be affected too.
  * Marks such as (E23) name rules in {@code docs/spec.md}.
  */
