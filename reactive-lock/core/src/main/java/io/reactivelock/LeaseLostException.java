@@ -1,7 +1,7 @@
 package io.reactivelock;
 
 import io.reactivelock.shared.internal.Texts;
-import io.reactivelock.shared.internal.TurnLossCause;
+import io.reactivelock.shared.internal.tokens.TurnLossCause;
 
 /**
  * An exception for a lease that was lost while the work ran. The work was cancelled, but its earlier effects remain.

@@ -1,7 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.LockClientOptions;
-import io.reactivelock.shared.internal.TokenFloors;
+import io.reactivelock.shared.internal.tokens.TokenFloors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;

@@ -1,7 +1,7 @@
 package io.reactivelock.internal;
 
 import io.reactivelock.Lease;
-import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.shared.internal.tokens.TurnState;
 import java.util.Optional;
 import reactor.util.context.Context;
 import reactor.util.context.ContextView;

@@ -1,6 +1,6 @@
 package io.reactivelock.internal;
 
-import io.reactivelock.shared.internal.InvalidKeyException;
+import io.reactivelock.shared.internal.framework.InvalidKeyException;
 import java.util.Objects;
 
 /** The rules for lock names. */

@@ -3,7 +3,7 @@ package io.reactivelock.internal;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
-import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
 import java.time.Duration;
 import reactor.core.publisher.Mono;
 

@@ -3,7 +3,7 @@ package io.reactivelock.internal;
 import io.reactivelock.Lease;
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LockTimeoutException;
-import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.Objects;

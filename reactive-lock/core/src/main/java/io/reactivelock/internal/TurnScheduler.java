@@ -2,7 +2,7 @@ package io.reactivelock.internal;
 
 import io.reactivelock.LeaseLoss;
 import io.reactivelock.LeaseLostException;
-import io.reactivelock.shared.internal.TurnLossCause;
+import io.reactivelock.shared.internal.tokens.TurnLossCause;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -2,8 +2,8 @@ package io.reactivelock.internal;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.LeaseLoss;
-import io.reactivelock.shared.internal.KnownTurns;
-import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
+import io.reactivelock.shared.internal.tokens.TurnState;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;

@@ -5,7 +5,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.shared.internal.TokenFloors;
+import io.reactivelock.shared.internal.tokens.TokenFloors;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

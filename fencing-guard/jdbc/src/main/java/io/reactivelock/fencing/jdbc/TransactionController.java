@@ -7,7 +7,7 @@ import io.reactivelock.fencing.internal.application.ApplicationTransaction;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.StatementText;
 import io.reactivelock.fencing.internal.text.UserStatement;
-import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;
 import java.sql.SQLException;

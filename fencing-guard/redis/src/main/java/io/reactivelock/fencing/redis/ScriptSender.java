@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.redis;
 
-import static io.reactivelock.shared.internal.ForeignMember.field;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.field;
 
 import io.lettuce.core.AbstractRedisReactiveCommands;
 import io.lettuce.core.RedisException;
@@ -16,8 +16,8 @@ import io.lettuce.core.protocol.Command;
 import io.lettuce.core.protocol.CommandArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.netty.buffer.ByteBuf;
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Objects;

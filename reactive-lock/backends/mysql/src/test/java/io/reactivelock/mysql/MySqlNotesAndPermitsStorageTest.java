@@ -15,7 +15,7 @@ import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.Permits;
-import io.reactivelock.shared.internal.StartupChecks;
+import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.LockBackend;

@@ -14,7 +14,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.Holder;
-import io.reactivelock.shared.internal.StartupChecks;
+import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;

@@ -1,6 +1,6 @@
 package io.reactivelock.redis;
 
-import static io.reactivelock.shared.internal.ForeignMember.field;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.field;
 
 import io.lettuce.core.RedisChannelHandler;
 import io.lettuce.core.api.StatefulConnection;
@@ -10,9 +10,9 @@ import io.lettuce.core.protocol.DefaultEndpoint;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
 import io.reactivelock.shared.internal.Warnings;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 

@@ -1,8 +1,8 @@
 package io.reactivelock.blocking.internal;
 
 import io.reactivelock.Lease;
-import io.reactivelock.shared.internal.KnownTurns;
-import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
+import io.reactivelock.shared.internal.tokens.TurnState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;

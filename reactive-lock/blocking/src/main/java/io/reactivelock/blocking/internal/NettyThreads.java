@@ -1,10 +1,10 @@
 package io.reactivelock.blocking.internal;
 
-import static io.reactivelock.shared.internal.ForeignMember.method;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
 
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
 import io.reactivelock.shared.internal.Warnings;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 
 /**
  * Recognises Netty event loops, including those of Vert.x and Lettuce, without depending on Netty. The thread's class

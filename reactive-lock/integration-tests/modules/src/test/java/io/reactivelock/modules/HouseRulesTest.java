@@ -42,7 +42,7 @@ import reactor.core.scheduler.Scheduler;
 @DisplayName("The classes of the published jars")
 class HouseRulesTest {
     private static final String ENGINE = "io.reactivelock.internal";
-    private static final String SHARED = "io.reactivelock.shared.internal";
+    private static final String SHARED = "io.reactivelock.shared.internal..";
     private static final String TEST_KIT = "io.reactivelock.testkit";
     private static final String TEST_SERVERS = "io.reactivelock.testservers";
 

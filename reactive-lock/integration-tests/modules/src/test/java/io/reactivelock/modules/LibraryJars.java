@@ -8,7 +8,7 @@ import com.tngtech.archunit.core.domain.JavaCodeUnit;
 import com.tngtech.archunit.core.domain.JavaMember;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.Location;
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URL;

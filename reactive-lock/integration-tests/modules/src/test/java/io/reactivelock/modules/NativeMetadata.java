@@ -2,7 +2,7 @@ package io.reactivelock.modules;
 
 import static java.util.stream.Collectors.joining;
 
-import io.reactivelock.shared.internal.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -4,8 +4,8 @@ import io.reactivelock.Lease
 import io.reactivelock.LeaseLostException
 import io.reactivelock.LockClient
 import io.reactivelock.LockRequest
-import io.reactivelock.shared.internal.KnownTurns
 import io.reactivelock.shared.internal.StreamDemand
+import io.reactivelock.shared.internal.tokens.KnownTurns
 import java.util.concurrent.ConcurrentHashMap
 import kotlin.coroutines.CoroutineContext
 import kotlin.coroutines.resumeWithException

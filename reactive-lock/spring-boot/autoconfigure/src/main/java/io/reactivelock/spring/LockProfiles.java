@@ -1,7 +1,7 @@
 package io.reactivelock.spring;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.shared.internal.DefaultMaxHold;
+import io.reactivelock.shared.internal.framework.DefaultMaxHold;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;

@@ -1,14 +1,14 @@
 package io.reactivelock.pgguard.internal;
 
-import static io.reactivelock.shared.internal.ForeignMember.field;
-import static io.reactivelock.shared.internal.ForeignMember.method;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.field;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
 
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPipeline;
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
-import io.reactivelock.shared.internal.HiddenPart;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
+import io.reactivelock.shared.internal.reflection.HiddenPart;
 import io.vertx.core.Context;
 import io.vertx.core.net.NetSocket;
 import io.vertx.sqlclient.Pool;

@@ -2,7 +2,7 @@ package io.reactivelock.fencing.internal.cleanup;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.shared.internal.LongLeases;
+import io.reactivelock.shared.internal.tokens.LongLeases;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.reactivelock.fencing.internal.http;
 
-import static io.reactivelock.shared.internal.LockProblem.AGAIN;
-import static io.reactivelock.shared.internal.LockProblem.CHECK;
-import static io.reactivelock.shared.internal.LockProblem.USELESS;
-import static io.reactivelock.shared.internal.LockProblem.notRepeatable;
-import static io.reactivelock.shared.internal.LockProblem.repeatable;
+import static io.reactivelock.shared.internal.framework.LockProblem.AGAIN;
+import static io.reactivelock.shared.internal.framework.LockProblem.CHECK;
+import static io.reactivelock.shared.internal.framework.LockProblem.USELESS;
+import static io.reactivelock.shared.internal.framework.LockProblem.notRepeatable;
+import static io.reactivelock.shared.internal.framework.LockProblem.repeatable;
 import static java.net.HttpURLConnection.HTTP_CONFLICT;
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 import static java.net.HttpURLConnection.HTTP_UNAVAILABLE;
 
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.shared.internal.framework.LockProblem;
 import org.jspecify.annotations.Nullable;
 
 /** The HTTP responses for the guard's exceptions. */

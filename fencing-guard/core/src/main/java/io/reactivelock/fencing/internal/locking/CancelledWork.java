@@ -2,8 +2,8 @@ package io.reactivelock.fencing.internal.locking;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
-import io.reactivelock.shared.internal.KnownTokens;
-import io.reactivelock.shared.internal.TokenState;
+import io.reactivelock.shared.internal.tokens.KnownTokens;
+import io.reactivelock.shared.internal.tokens.TokenState;
 
 /**
  * Records the leases whose work its subscriber has cancelled, as when an HTTP client disconnects. Such work can leave a

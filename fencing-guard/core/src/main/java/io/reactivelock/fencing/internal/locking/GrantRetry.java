@@ -6,8 +6,8 @@ import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.turns.GuardObservation;
-import io.reactivelock.shared.internal.RefusableLease;
-import io.reactivelock.shared.internal.RefusedGrantException;
+import io.reactivelock.shared.internal.tokens.RefusableLease;
+import io.reactivelock.shared.internal.tokens.RefusedGrantException;
 import java.util.Objects;
 import java.util.function.Function;
 

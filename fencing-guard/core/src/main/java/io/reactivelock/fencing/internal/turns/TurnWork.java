@@ -3,7 +3,7 @@ package io.reactivelock.fencing.internal.turns;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.shared.internal.tokens.TurnState;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;

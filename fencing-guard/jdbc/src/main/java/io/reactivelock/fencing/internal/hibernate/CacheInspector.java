@@ -1,6 +1,6 @@
 package io.reactivelock.fencing.internal.hibernate;
 
-import io.reactivelock.shared.internal.AnnotatedLocks;
+import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

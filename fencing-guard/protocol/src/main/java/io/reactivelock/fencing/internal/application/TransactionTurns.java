@@ -6,7 +6,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.text.StatementKind;
 import io.reactivelock.fencing.internal.text.UserStatement;
 import io.reactivelock.fencing.internal.turns.TurnWork;
-import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.shared.internal.tokens.TurnState;
 import java.util.Collections;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

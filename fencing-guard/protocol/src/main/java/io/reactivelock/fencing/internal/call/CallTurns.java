@@ -2,9 +2,9 @@ package io.reactivelock.fencing.internal.call;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.turns.TurnWork;
-import io.reactivelock.shared.internal.KnownTokens;
-import io.reactivelock.shared.internal.KnownTurns;
-import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.shared.internal.tokens.KnownTokens;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
+import io.reactivelock.shared.internal.tokens.TurnState;
 import io.reactivelock.sql.internal.ConnectionTemplate;
 import java.util.ArrayList;
 import java.util.Collection;

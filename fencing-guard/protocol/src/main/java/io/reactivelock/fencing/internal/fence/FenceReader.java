@@ -10,7 +10,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.session.FenceCall;
 import io.reactivelock.fencing.internal.session.Reply;
-import io.reactivelock.shared.internal.KnownTokens;
+import io.reactivelock.shared.internal.tokens.KnownTokens;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.reactivelock.blocking.internal.hibernate;
 
-import io.reactivelock.shared.internal.StaleEntityException;
+import io.reactivelock.shared.internal.framework.StaleEntityException;
 import jakarta.persistence.OptimisticLockException;
 import java.io.Serial;
 import org.hibernate.persister.entity.EntityPersister;

@@ -6,7 +6,7 @@ import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.recipes.internal.BlockingJob;
 import io.reactivelock.recipes.internal.BlockingJob.Result;
 import io.reactivelock.recipes.internal.JobMethod;
-import io.reactivelock.shared.internal.JointRelease;
+import io.reactivelock.shared.internal.tokens.JointRelease;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;

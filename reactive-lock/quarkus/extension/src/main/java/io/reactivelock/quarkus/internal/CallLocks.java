@@ -1,7 +1,7 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.shared.internal.AnnotatedLocks;
+import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import reactor.core.scheduler.Schedulers;

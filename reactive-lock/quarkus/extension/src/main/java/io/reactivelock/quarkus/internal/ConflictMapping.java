@@ -1,7 +1,7 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.blocking.internal.hibernate.EntityConflictException;
-import io.reactivelock.shared.internal.StaleEntityException;
+import io.reactivelock.shared.internal.framework.StaleEntityException;
 import jakarta.inject.Singleton;
 import jakarta.ws.rs.core.Response;
 import jakarta.ws.rs.ext.ExceptionMapper;

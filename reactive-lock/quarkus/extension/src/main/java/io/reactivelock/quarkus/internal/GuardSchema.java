@@ -3,7 +3,7 @@ package io.reactivelock.quarkus.internal;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.shared.internal.FailureReason;
-import io.reactivelock.shared.internal.StartupChecks;
+import io.reactivelock.shared.internal.framework.StartupChecks;
 import java.util.function.BiFunction;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;

@@ -14,7 +14,7 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.redis.RedisLockBackend;
-import io.reactivelock.shared.internal.StartupChecks;
+import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.LockBackend;
 import jakarta.annotation.Priority;
 import jakarta.enterprise.event.Observes;

@@ -3,7 +3,7 @@ package io.reactivelock.quarkus.internal;
 import io.quarkus.arc.ClientProxy;
 import io.reactivelock.LockClient;
 import io.reactivelock.recipes.internal.JobMethod;
-import io.reactivelock.shared.internal.AnnotatedLocks;
+import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
 import java.lang.reflect.Method;

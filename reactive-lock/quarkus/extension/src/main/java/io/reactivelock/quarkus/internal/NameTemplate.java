@@ -1,8 +1,8 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.shared.internal.AnnotatedLocks;
-import io.reactivelock.shared.internal.InvalidKeyException;
+import io.reactivelock.shared.internal.framework.AnnotatedLocks;
+import io.reactivelock.shared.internal.framework.InvalidKeyException;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Array;

@@ -4,7 +4,7 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.quarkus.Locked;
-import io.reactivelock.shared.internal.StartupChecks;
+import io.reactivelock.shared.internal.framework.StartupChecks;
 import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Shutdown;
 import jakarta.enterprise.inject.Instance;

@@ -3,7 +3,7 @@ package io.reactivelock.spring.client;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.shared.internal.KnownTokens;
+import io.reactivelock.shared.internal.tokens.KnownTokens;
 import reactor.core.publisher.Mono;
 
 /**

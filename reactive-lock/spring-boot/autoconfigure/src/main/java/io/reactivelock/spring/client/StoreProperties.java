@@ -1,6 +1,6 @@
 package io.reactivelock.spring.client;
 
-import io.reactivelock.shared.internal.PropertyRules;
+import io.reactivelock.shared.internal.framework.PropertyRules;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.StrippingBindHandler;

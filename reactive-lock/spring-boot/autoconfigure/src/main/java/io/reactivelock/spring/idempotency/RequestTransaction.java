@@ -15,7 +15,7 @@ import io.reactivelock.fencing.internal.once.RestartableTransaction;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
 import io.reactivelock.idempotency.internal.Problem;
-import io.reactivelock.shared.internal.KnownTokens;
+import io.reactivelock.shared.internal.tokens.KnownTokens;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.web;
 
-import io.reactivelock.shared.internal.LockProblem;
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.shared.internal.framework.LockProblem;
 import java.time.Duration;
 import org.springframework.boot.context.properties.ConfigurationProperties;
 import org.springframework.boot.context.properties.bind.DefaultValue;

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.web;
 
-import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.shared.internal.framework.LockProblem;
 import java.net.URI;
 import org.springframework.http.HttpStatusCode;
 import org.springframework.http.ProblemDetail;

@@ -4,8 +4,8 @@ import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;
 
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.internal.http.GuardProblems;
-import io.reactivelock.shared.internal.LockProblem;
-import io.reactivelock.shared.internal.StaleEntityException;
+import io.reactivelock.shared.internal.framework.LockProblem;
+import io.reactivelock.shared.internal.framework.StaleEntityException;
 import io.reactivelock.spring.UnfencedWriteException;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.context.annotation.Bean;

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.web;
 
-import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.shared.internal.framework.LockProblem;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.web;
 
-import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.shared.internal.framework.LockProblem;
 import jakarta.servlet.ServletException;
 import jakarta.servlet.http.HttpServletRequest;
 import jakarta.servlet.http.HttpServletResponse;

@@ -14,7 +14,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.StaleTokenException;
-import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.shared.internal.framework.LockProblem;
 import io.reactivelock.spring.UnfencedWriteException;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.io.EOFException;

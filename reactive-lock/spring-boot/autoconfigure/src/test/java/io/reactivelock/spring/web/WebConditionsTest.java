@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.context.ContextRegistry;
 import io.reactivelock.LockClientDisposedException;
-import io.reactivelock.shared.internal.LockProblem;
+import io.reactivelock.shared.internal.framework.LockProblem;
 import io.reactivelock.spring.web.ReactiveLockMdcAutoConfiguration.LeaseMdc;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;

@@ -1,7 +1,7 @@
 package io.reactivelock.sql.internal.drivers;
 
-import io.reactivelock.shared.internal.ForeignType;
-import io.reactivelock.shared.internal.HiddenPart;
+import io.reactivelock.shared.internal.reflection.ForeignType;
+import io.reactivelock.shared.internal.reflection.HiddenPart;
 
 /**
  * Lists the driver internals that this package uses, each with the warning that is logged once per class if a wrapper

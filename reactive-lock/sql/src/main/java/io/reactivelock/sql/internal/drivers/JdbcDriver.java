@@ -1,6 +1,6 @@
 package io.reactivelock.sql.internal.drivers;
 
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.lang.reflect.InvocationHandler;
 import java.net.Socket;
 import java.sql.Connection;

@@ -1,11 +1,11 @@
 package io.reactivelock.sql.internal.drivers;
 
-import static io.reactivelock.shared.internal.ForeignMember.field;
-import static io.reactivelock.shared.internal.ForeignMember.method;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.field;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
 import static io.reactivelock.sql.internal.drivers.DriverParts.named;
 
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.net.Socket;
 import java.sql.Connection;
 import org.jspecify.annotations.Nullable;

@@ -1,13 +1,13 @@
 package io.reactivelock.sql.internal.drivers;
 
-import static io.reactivelock.shared.internal.ForeignMember.field;
-import static io.reactivelock.shared.internal.ForeignMember.method;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.field;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
 import static io.reactivelock.sql.internal.drivers.DriverParts.named;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 

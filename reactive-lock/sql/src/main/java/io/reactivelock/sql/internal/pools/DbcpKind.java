@@ -1,10 +1,10 @@
 package io.reactivelock.sql.internal.pools;
 
-import static io.reactivelock.shared.internal.ForeignMember.method;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
 import static io.reactivelock.sql.internal.drivers.DriverParts.named;
 
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.sql.Connection;
 import java.util.List;
 import java.util.Optional;

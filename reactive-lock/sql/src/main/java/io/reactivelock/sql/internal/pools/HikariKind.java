@@ -4,7 +4,7 @@ import static io.reactivelock.sql.internal.drivers.DriverParts.named;
 
 import com.zaxxer.hikari.HikariDataSource;
 import com.zaxxer.hikari.pool.HikariPool;
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.Statement;

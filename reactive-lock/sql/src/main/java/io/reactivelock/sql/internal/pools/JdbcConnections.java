@@ -1,7 +1,7 @@
 package io.reactivelock.sql.internal.pools;
 
-import io.reactivelock.shared.internal.ForeignType;
 import io.reactivelock.shared.internal.Warnings;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.reactivelock.sql.internal.pools;
 
-import io.reactivelock.shared.internal.HiddenPart;
+import io.reactivelock.shared.internal.reflection.HiddenPart;
 import java.lang.reflect.InvocationTargetException;
 import java.sql.Connection;
 import java.sql.SQLException;

@@ -1,6 +1,6 @@
 package io.reactivelock.sql.internal.pools;
 
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

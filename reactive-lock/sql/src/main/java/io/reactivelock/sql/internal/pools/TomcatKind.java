@@ -1,11 +1,11 @@
 package io.reactivelock.sql.internal.pools;
 
-import static io.reactivelock.shared.internal.ForeignMember.constructor;
-import static io.reactivelock.shared.internal.ForeignMember.method;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.constructor;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
 import static io.reactivelock.sql.internal.drivers.DriverParts.named;
 
-import io.reactivelock.shared.internal.ForeignMember;
-import io.reactivelock.shared.internal.ForeignType;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.util.List;

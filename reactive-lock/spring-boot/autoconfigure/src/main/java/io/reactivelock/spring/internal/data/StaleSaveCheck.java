@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.data;
 
-import io.reactivelock.shared.internal.StaleEntityException;
+import io.reactivelock.shared.internal.framework.StaleEntityException;
 import io.reactivelock.spring.internal.data.EntityArguments.Argument;
 import io.reactivelock.spring.internal.data.EntityArguments.Call;
 import io.reactivelock.spring.internal.data.EntityArguments.Row;

@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.databases;
 
-import io.reactivelock.shared.internal.StartupChecks;
+import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spring.internal.StartupException;
 import java.util.List;
 import java.util.Objects;

@@ -3,7 +3,7 @@ package io.reactivelock.spring.internal.databases;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.shared.internal.FailureReason;
-import io.reactivelock.shared.internal.StartupChecks;
+import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.sql.internal.pools.SqlFirewall;

@@ -1,7 +1,7 @@
 package io.reactivelock.spring.internal.orm;
 
 import io.reactivelock.fencing.internal.hibernate.CacheInspector;
-import io.reactivelock.shared.internal.AnnotatedLocks;
+import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.OptionalClasses;
 import jakarta.persistence.Cacheable;

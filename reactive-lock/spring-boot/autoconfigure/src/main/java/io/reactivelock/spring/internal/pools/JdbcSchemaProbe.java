@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.pools;
 
-import io.reactivelock.shared.internal.HiddenPart;
+import io.reactivelock.shared.internal.reflection.HiddenPart;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
 import io.reactivelock.sql.internal.pools.JdbcConnections;
 import java.sql.Connection;

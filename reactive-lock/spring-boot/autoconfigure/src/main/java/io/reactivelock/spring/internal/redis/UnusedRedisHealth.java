@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.redis;
 
-import io.reactivelock.shared.internal.HiddenPart;
+import io.reactivelock.shared.internal.reflection.HiddenPart;
 import io.reactivelock.spring.internal.LockUse;
 import java.lang.reflect.Method;
 import java.util.HashSet;

@@ -4,7 +4,7 @@ import io.reactivelock.DelegatingLockClient;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.shared.internal.KnownTurns;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;

@@ -3,8 +3,8 @@ package io.reactivelock.spring.internal.transaction;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.shared.internal.KnownTurns;
-import io.reactivelock.shared.internal.TurnState;
+import io.reactivelock.shared.internal.tokens.KnownTurns;
+import io.reactivelock.shared.internal.tokens.TurnState;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 

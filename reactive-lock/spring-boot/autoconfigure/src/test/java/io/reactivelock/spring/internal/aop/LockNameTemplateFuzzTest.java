@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
-import io.reactivelock.shared.internal.InvalidKeyException;
+import io.reactivelock.shared.internal.framework.InvalidKeyException;
 import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;

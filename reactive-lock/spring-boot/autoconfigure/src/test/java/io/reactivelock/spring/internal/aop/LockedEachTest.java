@@ -11,7 +11,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.HeldLock;
-import io.reactivelock.shared.internal.AnnotatedLocks;
+import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.AdvanceLog;
 import io.reactivelock.spring.locked.LockedContexts;

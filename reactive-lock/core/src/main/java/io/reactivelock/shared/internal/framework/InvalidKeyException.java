@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.framework;
 
 /** Thrown if a value cannot become a lock name. The value usually comes from a request, so HTTP reports status 400. */
 public final class InvalidKeyException extends IllegalArgumentException {

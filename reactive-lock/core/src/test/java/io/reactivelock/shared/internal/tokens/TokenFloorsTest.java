@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.tokens;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,8 +1,8 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.reflection;
 
-import static io.reactivelock.shared.internal.ForeignMember.constructor;
-import static io.reactivelock.shared.internal.ForeignMember.field;
-import static io.reactivelock.shared.internal.ForeignMember.method;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.constructor;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.field;
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.ChangesJvm;

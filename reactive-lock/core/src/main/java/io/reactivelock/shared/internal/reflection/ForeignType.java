@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.reflection;
 
 import java.lang.reflect.AccessibleObject;
 import java.util.List;

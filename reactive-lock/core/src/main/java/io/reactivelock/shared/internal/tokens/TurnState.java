@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.tokens;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.LeaseLoss;

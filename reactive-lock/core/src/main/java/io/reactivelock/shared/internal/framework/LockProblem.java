@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.framework;
 
 import static java.net.HttpURLConnection.HTTP_BAD_REQUEST;
 import static java.net.HttpURLConnection.HTTP_INTERNAL_ERROR;

@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.tokens;
 
 /**
  * Tells {@code withLock} that a guard has refused the token before any work began, so that it calls

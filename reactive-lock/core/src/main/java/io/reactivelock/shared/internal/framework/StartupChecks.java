@@ -1,6 +1,7 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.framework;
 
 import io.reactivelock.Holder;
+import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.LockBackend;
 import java.time.Duration;

@@ -1,5 +1,6 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.reflection;
 
+import io.reactivelock.shared.internal.Warnings;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;

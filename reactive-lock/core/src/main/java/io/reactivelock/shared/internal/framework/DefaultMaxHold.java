@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.framework;
 
 import io.reactivelock.LockRequest;
 import java.time.Duration;

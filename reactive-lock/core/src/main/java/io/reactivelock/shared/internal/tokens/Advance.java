@@ -1,4 +1,4 @@
-package io.reactivelock.shared.internal;
+package io.reactivelock.shared.internal.tokens;
 
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
