@@ -9,7 +9,6 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
-import java.util.stream.Stream;
 
 /** All Java files of the repository. */
 final class SourceFiles {
@@ -27,11 +26,6 @@ final class SourceFiles {
 
     /** {@return the paths of the Java files, relative to the root} */
     static List<Path> below(Path root) throws IOException {
-        return below(root, SUFFIX);
-    }
-
-    /** {@return the paths of the files with one of the endings, relative to the root} */
-    static List<Path> below(Path root, String... endings) throws IOException {
         List<Path> sources = new ArrayList<>();
         Files.walkFileTree(root, new SimpleFileVisitor<>() {
             @Override
@@ -43,7 +37,7 @@ final class SourceFiles {
 
             @Override
             public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-                if (Stream.of(endings).anyMatch(file.toString()::endsWith)) {
+                if (file.toString().endsWith(SUFFIX)) {
                     sources.add(root.relativize(file));
                 }
                 return FileVisitResult.CONTINUE;
