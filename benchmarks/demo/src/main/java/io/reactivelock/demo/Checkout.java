@@ -5,7 +5,6 @@ import io.reactivelock.LeaseLostException;
 import io.reactivelock.fencing.StaleTokenException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
@@ -36,13 +35,10 @@ final class Checkout {
      * reply does not sell twice.
      *
      * @param lastInstant is applied to each write after the last validity check
-     * @param rejected receives each rejection by the guard
      * @return true if a unit was sold, false if the item is sold out
      */
-    Mono<Boolean> buy(
-            int item, int buyer, UnaryOperator<Mono<Boolean>> lastInstant, Consumer<StaleTokenException> rejected) {
+    Mono<Boolean> buy(int item, int buyer, UnaryOperator<Mono<Boolean>> lastInstant) {
         return Mono.defer(() -> attempt(item, buyer, lastInstant))
-                .doOnError(StaleTokenException.class, rejected)
                 .onErrorResume(R2dbcDataIntegrityViolationException.class, soldBefore -> Mono.just(true))
                 .retryWhen(AGAIN);
     }

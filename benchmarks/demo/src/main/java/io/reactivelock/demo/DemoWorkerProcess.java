@@ -85,11 +85,6 @@ final class DemoWorkerProcess implements AutoCloseable {
      * @param command creates the command for a given id
      */
     Flux<Event> tell(LongFunction<Command> command) {
-        return tell(command, PATIENCE);
-    }
-
-    /** Sends a command whose events may be as far apart as {@code patience}. */
-    Flux<Event> tell(LongFunction<Command> command, Duration patience) {
         return Flux.defer(() -> {
             long id = ids.incrementAndGet();
             Sinks.Many<Event> answer = Sinks.many().unicast().onBackpressureBuffer();
@@ -101,9 +96,9 @@ final class DemoWorkerProcess implements AutoCloseable {
             }
             return answer.asFlux()
                     .timeout(
-                            patience,
+                            PATIENCE,
                             Mono.error(() -> new DemoException("Process " + number + " did not reply within "
-                                    + patience.toSeconds() + " seconds.")));
+                                    + PATIENCE.toSeconds() + " seconds.")));
         });
     }
 

@@ -8,7 +8,6 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 @JsonSubTypes({
     @JsonSubTypes.Type(value = Event.Done.class, name = "done"),
     @JsonSubTypes.Type(value = Event.Sold.class, name = "sold"),
-    @JsonSubTypes.Type(value = Event.Rejected.class, name = "rejected"),
     @JsonSubTypes.Type(value = Event.Stopping.class, name = "stopping"),
     @JsonSubTypes.Type(value = Event.LateWrite.class, name = "late-write"),
     @JsonSubTypes.Type(value = Event.Closed.class, name = "closed"),
@@ -26,13 +25,6 @@ sealed interface Event {
      * @param buyer the buyer's number
      */
     record Sold(long id, int buyer) implements Event {}
-
-    /**
-     * A notice that the guard has rejected a write. The sale is then tried again.
-     *
-     * @param sentence the guard's message
-     */
-    record Rejected(long id, String sentence) implements Event {}
 
     /** A notice that the worker is about to pause itself. */
     record Stopping(long id) implements Event {}

@@ -49,7 +49,7 @@ final class Session {
     }
 
     /** Returns the lock name of an item in a mode, without the item's number. */
-    static String namePrefix(DemoMode mode) {
+    private static String namePrefix(DemoMode mode) {
         return mode.id() + ":item:";
     }
 
@@ -80,11 +80,9 @@ final class Session {
     }
 
     private Mono<Void> sell(Command.Sell command, Consumer<Event> events, UnaryOperator<Mono<Boolean>> lastInstant) {
-        Consumer<StaleTokenException> rejected =
-                stale -> events.accept(new Event.Rejected(command.id(), DemoFailures.sentence(stale)));
         return Flux.fromIterable(command.buyers())
                 .flatMap(
-                        buyer -> checkout.buy(command.item(), buyer, lastInstant, rejected)
+                        buyer -> checkout.buy(command.item(), buyer, lastInstant)
                                 .filter(sold -> sold)
                                 .doOnNext(sold -> events.accept(new Event.Sold(command.id(), buyer))),
                         COUNTERS)

@@ -66,7 +66,7 @@ final class ShopDatabase {
                 .then();
     }
 
-    Mono<Void> addItem(int item, int units) {
+    private Mono<Void> addItem(int item, int units) {
         return execute("INSERT INTO stock (item, units, initial) VALUES (" + item + ", " + units + ", " + units + ")");
     }
 

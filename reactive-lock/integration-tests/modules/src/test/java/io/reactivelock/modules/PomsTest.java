@@ -75,7 +75,6 @@ class PomsTest {
                     && !folder.startsWith("reactive-lock/integration-tests")
                     && !folder.matches(".*/tests(/.*)?")
                     && !folder.endsWith("/example")
-                    && !folder.endsWith("/demo")
                     && !folder.endsWith("/command");
         }
     }

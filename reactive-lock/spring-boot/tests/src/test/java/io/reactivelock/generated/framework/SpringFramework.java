@@ -1,5 +1,10 @@
 package io.reactivelock.generated.framework;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.classic.spi.ThrowableProxyUtil;
+import ch.qos.logback.core.AppenderBase;
 import io.reactivelock.ChangesJvm;
 import io.reactivelock.conformance.Patience;
 import io.reactivelock.conformance.framework.Application;
@@ -16,13 +21,9 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.logging.Handler;
-import java.util.logging.Level;
-import java.util.logging.LogRecord;
-import java.util.logging.Logger;
-import java.util.logging.SimpleFormatter;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
+import org.slf4j.LoggerFactory;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.ApplicationRunner;
@@ -33,7 +34,7 @@ import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.boot.health.actuate.endpoint.HealthDescriptor;
 import org.springframework.boot.health.actuate.endpoint.HealthEndpoint;
 import org.springframework.boot.health.contributor.Status;
-import org.springframework.boot.logging.LoggingSystem;
+import org.springframework.boot.r2dbc.autoconfigure.R2dbcAutoConfiguration;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.support.GenericApplicationContext;
@@ -55,7 +56,7 @@ abstract class SpringFramework extends FrameworkContract {
 
     abstract Mono<?> trigger(BeanFactory beans);
 
-    @EnableAutoConfiguration
+    @EnableAutoConfiguration(exclude = R2dbcAutoConfiguration.class)
     @EnableScheduling
     @EnableTransactionManagement
     static class Boot {
@@ -78,20 +79,22 @@ abstract class SpringFramework extends FrameworkContract {
 
     @Override
     protected Application launch(Map<String, String> properties) {
-        System.setProperty(LoggingSystem.SYSTEM_PROPERTY, LoggingSystem.NONE);
         return new Instance(properties);
     }
 
-    private final class Instance extends Handler implements Application {
+    private final class Instance extends AppenderBase<ILoggingEvent> implements Application {
+        private final Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
         private final StringWriter log = new StringWriter();
-        private @Nullable ConfigurableApplicationContext context;
+        private @Nullable ConfigurableApplicationContext application;
 
         Instance(Map<String, String> properties) {
-            Logger.getLogger("").addHandler(this);
+            start();
+            root.addAppender(this);
             try {
-                context = new SpringApplicationBuilder(Boot.class, configuration())
+                application = new SpringApplicationBuilder(Boot.class, configuration())
                         .web(WebApplicationType.NONE)
                         .bannerMode(Banner.Mode.OFF)
+                        .properties("spring.config.name=none") // application.yml belongs to the example
                         .properties(Map.<String, Object>copyOf(properties))
                         .initializers((GenericApplicationContext beans) -> {
                             if (properties.containsKey("shop.sell-at-startup")) {
@@ -108,7 +111,7 @@ abstract class SpringFramework extends FrameworkContract {
 
         @Override
         public boolean isRunning() {
-            return context != null;
+            return application != null;
         }
 
         @Override
@@ -148,7 +151,7 @@ abstract class SpringFramework extends FrameworkContract {
         }
 
         private BeanFactory beans() {
-            return Objects.requireNonNull(context);
+            return Objects.requireNonNull(application);
         }
 
         @Override
@@ -157,20 +160,17 @@ abstract class SpringFramework extends FrameworkContract {
         }
 
         @Override
-        public void publish(LogRecord entry) {
-            if (entry.getLevel().intValue() >= Level.WARNING.intValue()) {
-                log.write(new SimpleFormatter().format(entry));
+        protected void append(ILoggingEvent entry) {
+            if (entry.getLevel().isGreaterOrEqual(Level.WARN)) {
+                log.write(entry.getFormattedMessage() + "\n" + ThrowableProxyUtil.asString(entry.getThrowableProxy()));
             }
         }
 
         @Override
-        public void flush() {}
-
-        @Override
         public void close() {
-            Logger.getLogger("").removeHandler(this);
-            if (context != null) {
-                context.close();
+            root.detachAppender(this);
+            if (application != null) {
+                application.close();
             }
         }
     }

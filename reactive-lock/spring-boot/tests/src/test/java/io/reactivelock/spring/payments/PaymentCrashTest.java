@@ -39,7 +39,7 @@ import reactor.core.publisher.Mono;
 @DisplayName("A payment with an Idempotency-Key, on two instances")
 class PaymentCrashTest {
     private static final Duration PATIENCE = Duration.ofMinutes(2);
-    private static final PaymentClient CLIENT = new PaymentClient("/charges");
+    private static final PaymentClient CLIENT = new PaymentClient();
 
     private static PostgresServer postgres;
     private static PaymentDatabase database;

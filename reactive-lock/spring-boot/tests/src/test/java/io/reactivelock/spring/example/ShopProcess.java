@@ -4,12 +4,10 @@ import io.reactivelock.testservers.internal.Jvm;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Map;
 import org.springframework.web.reactive.function.client.WebClient;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 import reactor.util.retry.Retry;
 
 /** An instance of the shop, in a process of its own. */
@@ -58,25 +56,6 @@ final class ShopProcess implements AutoCloseable {
         return http;
     }
 
-    /** Completes when the process is paused. */
-    Mono<Void> stopped() {
-        return Mono.fromCallable(this::state)
-                .subscribeOn(Schedulers.boundedElastic())
-                .filter(state -> state.startsWith("T"))
-                .repeatWhenEmpty(looks -> looks.delayElements(LOOK_EVERY))
-                .then();
-    }
-
-    private String state() throws IOException {
-        Process ps = new ProcessBuilder("ps", "-o", "stat=", "-p", String.valueOf(process.pid())).start();
-        return new String(ps.getInputStream().readAllBytes(), StandardCharsets.US_ASCII).strip();
-    }
-
-    /** Resumes the process. */
-    Mono<Void> goOn() {
-        return ProcessSignal.CONT.send(process.pid());
-    }
-
     /** Starts a graceful shutdown, and completes when the process has exited. */
     Mono<Void> shutDown() {
         return Mono.fromRunnable(process::destroy)
@@ -84,7 +63,7 @@ final class ShopProcess implements AutoCloseable {
                 .then();
     }
 
-    /** Kills the process, even if it is paused. */
+    /** Kills the process. */
     @Override
     public void close() {
         process.destroyForcibly();

@@ -6,7 +6,7 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
-/** Blocking waits of the demo's main thread. Each wait names its event if it gives up. */
+/** Blocking waits of a test. Each wait names its event if it gives up. */
 final class Await {
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final Duration LOOK_EVERY = Duration.ofMillis(50);

@@ -10,6 +10,7 @@ import io.reactivelock.testservers.TcpFaults;
 import io.reactivelock.testservers.TcpProxy;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.net.ServerSocket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -76,7 +78,7 @@ class MixedWorkloadTest {
     @Test
     void keepsItsGuaranteesThroughFaults() throws Exception {
         install();
-        int port = WebDemoTest.twoFreePorts();
+        int port = twoFreePorts();
         start(port, false);
         start(port + 1, false);
 
@@ -108,6 +110,19 @@ class MixedWorkloadTest {
         // After a lost sale, the next one would leave the same stock.
         assertThat(traffic.sales).doesNotHaveDuplicates();
         assertThatEachPeriodRanOnceOrWasReported();
+    }
+
+    /** Picks ports below the ephemeral range, because a restart must find its port free again. */
+    private static int twoFreePorts() {
+        while (true) {
+            int port = ThreadLocalRandom.current().nextInt(15_000, 32_000);
+            try (ServerSocket first = new ServerSocket(port);
+                    ServerSocket second = new ServerSocket(port + 1)) {
+                return Math.min(first.getLocalPort(), second.getLocalPort());
+            } catch (IOException taken) {
+                // another process has the port, so try the next pair
+            }
+        }
     }
 
     private void install() throws IOException {

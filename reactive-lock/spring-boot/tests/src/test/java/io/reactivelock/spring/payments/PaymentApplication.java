@@ -14,7 +14,7 @@ class PaymentApplication {
 
     static ConfigurableApplicationContext start(String... args) {
         SpringApplication application = new SpringApplication(PaymentApplication.class);
-        // The shop in the same jar owns application.yml.
+        // The shop on the same class path owns application.yml.
         application.setDefaultProperties(Map.of("spring.config.name", "payments"));
         return application.run(args);
     }

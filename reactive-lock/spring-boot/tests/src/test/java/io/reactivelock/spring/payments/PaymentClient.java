@@ -11,14 +11,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Queue;
 import java.util.TreeMap;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.Predicate;
 import reactor.core.publisher.Mono;
 
-/** A client that pays for orders, with the order's id as the key. It counts the outcomes of its attempts. */
+/** A client that pays for orders, with the order's id as the key. */
 final class PaymentClient {
     private static final String KEY = "Idempotency-Key";
     private static final String REPLAYED = "idempotent-replayed";
@@ -26,13 +22,6 @@ final class PaymentClient {
 
     private final HttpClient http =
             HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    private final Queue<HttpResponse<String>> responses = new ConcurrentLinkedQueue<>();
-    private final AtomicInteger failures = new AtomicInteger();
-    private final String path;
-
-    PaymentClient(String path) {
-        this.path = path;
-    }
 
     /** The parts of a response that each replay must repeat. */
     record Content(int status, Map<String, List<String>> headers, String body) {
@@ -56,10 +45,6 @@ final class PaymentClient {
         return response.headers().allValues(REPLAYED).contains("true");
     }
 
-    static boolean isFor(String order, HttpResponse<?> response) {
-        return response.request().headers().allValues(KEY).contains(quoted(order));
-    }
-
     private static String quoted(String key) {
         return '"' + key + '"';
     }
@@ -70,14 +55,12 @@ final class PaymentClient {
 
     /** Sends one attempt. A connection failure signals an {@link IOException}. */
     Mono<HttpResponse<String>> send(String order, int port) {
-        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+        HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + "/charges"))
                 .header(KEY, quoted(order))
                 .header("Content-Type", "application/json")
                 .POST(BodyPublishers.ofString(body(order)))
                 .build();
-        return Mono.fromFuture(() -> http.sendAsync(request, BodyHandlers.ofString()))
-                .doOnNext(responses::add)
-                .doOnError(IOException.class, failure -> failures.incrementAndGet());
+        return Mono.fromFuture(() -> http.sendAsync(request, BodyHandlers.ofString()));
     }
 
     /** Emits the final response. After 409, 503 or a connection failure, the next attempt goes to the other port. */
@@ -94,17 +77,5 @@ final class PaymentClient {
     private static Duration retryAfter(HttpResponse<?> response) {
         return Duration.ofSeconds(
                 response.headers().firstValueAsLong("Retry-After").orElse(1));
-    }
-
-    long responses(Predicate<HttpResponse<String>> condition) {
-        return responses.stream().filter(condition).count();
-    }
-
-    long responses(int status) {
-        return responses(response -> response.statusCode() == status);
-    }
-
-    long connectionFailures() {
-        return failures.get();
     }
 }

@@ -10,7 +10,7 @@ import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The demo's own session on the service's database. It reads the charges, and holds an instance at a statement. */
+/** The test's own session on the service's database. It reads the charges, and holds an instance at a statement. */
 final class PaymentDatabase implements AutoCloseable {
     private final Connection session;
 
@@ -75,7 +75,7 @@ final class PaymentDatabase implements AutoCloseable {
         session.close();
     }
 
-    /** A trigger that holds a statement for as long as the demo's session has an advisory lock. */
+    /** A trigger that holds a statement for as long as the test's session has an advisory lock. */
     final class Gate {
         private final int number;
 

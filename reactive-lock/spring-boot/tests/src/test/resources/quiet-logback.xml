@@ -1,0 +1,4 @@
+<!-- No appender: thousands of programs provoke warnings of the guard and the drivers on purpose. -->
+<configuration>
+  <root level="INFO"/>
+</configuration>
