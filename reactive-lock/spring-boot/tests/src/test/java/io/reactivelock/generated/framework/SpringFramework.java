@@ -94,7 +94,8 @@ abstract class SpringFramework extends FrameworkContract {
                 application = new SpringApplicationBuilder(Boot.class, configuration())
                         .web(WebApplicationType.NONE)
                         .bannerMode(Banner.Mode.OFF)
-                        .properties("spring.config.name=none") // application.yml belongs to the example
+                        // application.yml and schema.sql belong to the example
+                        .properties("spring.config.name=none", "spring.sql.init.mode=never")
                         .properties(Map.<String, Object>copyOf(properties))
                         .initializers((GenericApplicationContext beans) -> {
                             if (properties.containsKey("shop.sell-at-startup")) {
