@@ -29,11 +29,9 @@ import reactor.core.scheduler.Scheduler;
  * event                                         | noticed by
  * ----------------------------------------------+-----------------------------------------------------------
  * the lease ends                                | the timer; the holder's {@link RenewalNotices} move that end
- * the holder shortens the lease                 | its renewal; the timer, until the holder's first notice
+ * the holder shortens the lease                 | its renewal
  * the node fails, or its messages do not arrive | {@link NodeHeartbeats}
  * </pre>
- *
- * <p>Holders of earlier releases report nothing, so a waiter is woken every few intervals until a notice has arrived.
  *
  * <p>Waiters further back keep their interval. Their checks pass the lock on if the first waiter has died, so Redis
  * needs no sign of life from a quiet waiter: a queue has only one, which costs the others one claim time.
@@ -42,7 +40,6 @@ final class ClusterWaiters {
     /** The number of checks per interval that all quiet waiters share. A client with fewer waiters has no quiet one. */
     private static final int CHECKS_PER_INTERVAL = 32;
 
-    private static final int INTERVALS_WITHOUT_NOTICE = 4;
     private static final int MAX_STRETCH = 400;
     private static final Duration LONGEST_TICK = Duration.ofSeconds(1);
 
@@ -67,26 +64,19 @@ final class ClusterWaiters {
         /** The waiter would have asked again by this time. An entry stays behind if a hand-off overtakes the reply. */
         final long forgetAt;
 
-        /** The waiter asks again at this time, unless the lease's holder reports its renewals. */
-        final long distrustAt;
-
         volatile long leaseEnd;
         volatile boolean quiet;
 
-        /** Outlasts the waiter's checks, because the first waiter of a queue awaits the same holder throughout. */
-        volatile boolean hasNotice;
-
-        Waiter(String key, long now, Duration serverTime, Duration checkAfter, Duration checkInterval) {
+        Waiter(String key, long now, Duration serverTime, Duration checkAfter) {
             this.key = key;
             this.slot = SlotHash.getSlot(key);
             this.repliedAt = now;
             this.serverTime = serverTime;
             this.forgetAt = now + 2 * NANOSECONDS.convert(checkAfter);
-            this.distrustAt = now + INTERVALS_WITHOUT_NOTICE * NANOSECONDS.convert(checkInterval);
         }
 
         boolean isOverdue(long now) {
-            return now - forgetAt > 0 || (!hasNotice && now - distrustAt > 0);
+            return now - forgetAt > 0;
         }
     }
 
@@ -131,14 +121,10 @@ final class ClusterWaiters {
         boolean quiet = stretch > 1
                 && reply.checkAfter().compareTo(checkInterval.multipliedBy(stretch)) >= 0
                 && remaining.compareTo(checkInterval.multipliedBy(2)) > 0;
-        Waiter waiter =
-                new Waiter(locks.batcher.keys.of(command.name()), now, serverTime, reply.checkAfter(), checkInterval);
+        Waiter waiter = new Waiter(locks.batcher.keys.of(command.name()), now, serverTime, reply.checkAfter());
         waiter.leaseEnd = now + remaining.toNanos();
         waiter.quiet = quiet;
-        Waiter previous = waiters.put(command.holder(), waiter);
-        if (previous != null && previous.hasNotice) {
-            waiter.hasNotice = true;
-        }
+        waiters.put(command.holder(), waiter);
         interval = checkInterval;
         setAlarm();
         if (!quiet) {
@@ -177,11 +163,7 @@ final class ClusterWaiters {
      */
     private void onRenewed(Notice notice) {
         Waiter waiter = waiters.get(notice.waiter());
-        if (waiter == null) {
-            return;
-        }
-        waiter.hasNotice = true;
-        if (notice.serverTime().compareTo(waiter.serverTime) > 0) {
+        if (waiter != null && notice.serverTime().compareTo(waiter.serverTime) > 0) {
             long sinceReply = notice.serverTime().minus(waiter.serverTime).toNanos();
             long renewedAt = waiter.repliedAt + Math.min(sinceReply, timer.now(NANOSECONDS) - waiter.repliedAt);
             waiter.leaseEnd = renewedAt + notice.leaseTime().toNanos();
@@ -198,7 +180,7 @@ final class ClusterWaiters {
     private void tick() {
         long now = timer.now(NANOSECONDS);
         long soon = now + interval.toNanos();
-        waiters.values().removeIf(waiter -> !waiter.quiet && now - waiter.forgetAt > 0);
+        waiters.values().removeIf(waiter -> !waiter.quiet && waiter.isOverdue(now));
         if (!waiters.isEmpty()) {
             setAlarm();
             sendHeartbeats();

@@ -247,40 +247,6 @@ class RedisClusterWaitersTest {
     }
 
     @Test
-    @DisplayName("F1, F12: a quiet waiter is woken every four intervals until its holder has reported a renewal")
-    void trustsOnlyAHolderThatReports() {
-        VirtualTimeScheduler time = VirtualTimeScheduler.create();
-        RedisConnections connections = RedisConnections.of(client);
-        running.add(() -> connections.close().block(PATIENCE));
-        RedisLocks locks = new RedisLocks(connections, RedisOptions.DEFAULTS.withPrefixes(prefix, null));
-        LocalTurns turns = new LocalTurns();
-        running.add(Flux.<WaitSignal>create(turns::addListener).subscribe(signals::add));
-        // The heartbeats never time out, because their time stands still.
-        NodeHeartbeats heartbeats =
-                new NodeHeartbeats(connections.renewals, locks.channel, VirtualTimeScheduler.create());
-        ClusterWaiters waiters = new ClusterWaiters(locks, heartbeats, turns, time);
-        take("crowded", LONG);
-        take("a", LONG);
-        get(Flux.range(0, 4 * MANY)
-                .concatMap(i -> waiters.enqueue(command("crowded", holder(), LONG), RARELY))
-                .count());
-        Mono<Queued> check = waiters.enqueue(command("a", waiter, LONG), CHECK).cast(Queued.class);
-        Queued quiet = get(check);
-        assertThat(quiet.remaining()).isNull();
-
-        time.advanceTimeBy(CHECK.multipliedBy(3));
-        assertThat(signals).doesNotContain(new WaitSignal.Turn(waiter));
-        time.advanceTimeBy(CHECK.multipliedBy(2));
-        assertThat(signals).contains(new WaitSignal.Turn(waiter));
-
-        signals.clear();
-        waiters.onMessage(RenewalNotices.MARK + waiter + " 1 " + LONG.toMillis());
-        get(check);
-        time.advanceTimeBy(CHECK.multipliedBy(8));
-        assertThat(signals).doesNotContain(new WaitSignal.Turn(waiter));
-    }
-
-    @Test
     @DisplayName("F1: a quiet waiter is woken when the messages of its node stop")
     void noticesASilentNode() {
         waitQuietly(CHECK);
