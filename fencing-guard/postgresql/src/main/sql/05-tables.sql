@@ -54,8 +54,8 @@ BEGIN
 END
 $guard$;
 
--- Renames the trigger functions to names that no released version replaces. Triggers follow a rename, so this needs no
--- table lock, and the tables that a release has enforced accept entries.
+-- Gives the trigger functions of older schemas their current names. Triggers follow a rename, so this needs no table
+-- lock, and the tables that an earlier release has enforced accept entries.
 DO $guard$
 DECLARE
     v_function record;

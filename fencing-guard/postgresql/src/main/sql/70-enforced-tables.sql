@@ -50,73 +50,9 @@ END
 $guard$;
 
 -- Makes a table reject every write that did not pass the guard in the same transaction. The resource is an SQL
--- expression over the columns of a row, and must name objects outside pg_catalog with their schema. Idempotent. The
--- table is locked only if a trigger is missing, is disabled, has another expression, or calls fencing_guard_passed.
-CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enforce_2(
-    p_table regclass, p_resource text, p_lock_timeout integer DEFAULT 5000
-) RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
-DECLARE
-    v_name   text;
-    v_table  text;
-    v_args   bytea := convert_to(p_resource, getdatabaseencoding()) || decode('00', 'hex');
-    v_wanted record;
-BEGIN
-    PERFORM guard_schema.fencing_guard_lock_table(p_table, p_lock_timeout);
-    SELECT class.relname, format('%I.%I', space.nspname, class.relname) INTO STRICT v_name, v_table
-    FROM pg_class AS class JOIN pg_namespace AS space ON space.oid = class.relnamespace WHERE class.oid = p_table;
-    -- A session caches the plan of this function, including the columns of the row. The plan names the table, so
-    -- altering the table invalidates it. A renamed table rejects writes until it is enforced again, because the old
-    -- name may mean another table.
-    EXECUTE format('CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_resource(%s) RETURNS text LANGUAGE sql STABLE'
-        || ' SET search_path = pg_catalog, pg_temp SET standard_conforming_strings = on AS %L', v_table, format(
-            E'SELECT CASE WHEN %1$L::regclass IS NOT NULL AND pg_typeof($1) = %1$L::regtype THEN (%2$s\n)::text END'
-            || ' FROM (SELECT ($1).*) AS %3$I', v_table, p_resource, v_name));
-    EXECUTE format('GRANT EXECUTE ON FUNCTION guard_schema.fencing_guard_resource(%s) TO PUBLIC', v_table);
-    IF EXISTS (SELECT FROM pg_proc JOIN pg_type ON pg_type.oid = proargtypes[0]
-        WHERE proname = 'fencing_guard_resource' AND pronamespace = 'guard_schema'::regnamespace AND typrelid = p_table
-            AND proowner NOT IN (
-                SELECT oid FROM pg_roles WHERE rolname = current_user
-                UNION ALL SELECT relowner FROM pg_class WHERE oid = p_table))
-    THEN
-        RAISE EXCEPTION 'the function fencing_guard_resource(%) belongs to another role', v_table USING ERRCODE = 'FG009';
-    END IF;
-    FOR v_wanted IN
-        -- AFTER triggers see the final row, which no other trigger can change
-        SELECT p_table AS relation, 'fencing_guard_' || lower(operation) AS name,
-            format('AFTER %s ON %s FOR EACH ROW WHEN ((%s) IS NOT TRUE)', operation, v_table,
-                (SELECT string_agg(format(
-                    'guard_schema.fencing_guard_holds(guard_schema.fencing_guard_resource(%s))', side), ' AND ')
-                    FROM unnest(sides) AS side)) AS definition
-        FROM (VALUES ('INSERT', '{NEW}'::text[]), ('UPDATE', '{OLD,NEW}'), ('DELETE', '{OLD}')) AS written (operation, sides)
-        UNION ALL
-        -- a partition can be truncated by itself
-        SELECT relid, 'fencing_guard_truncate', format('BEFORE TRUNCATE ON %s', relid)
-        FROM (SELECT p_table AS relid UNION SELECT relid FROM pg_partition_tree(p_table)) AS parts
-    LOOP
-        CONTINUE WHEN EXISTS (SELECT FROM pg_trigger
-            WHERE tgrelid = v_wanted.relation AND tgname = v_wanted.name AND tgenabled IN ('O', 'A') AND tgargs = v_args
-                AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_trigger'::regclass AND objid = pg_trigger.oid
-                    AND refclassid = 'pg_proc'::regclass AND refobjid = to_regprocedure('guard_schema.fencing_guard_passed(text)')));
-        IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = v_wanted.relation AND tgname = v_wanted.name) THEN
-            EXECUTE format('DROP TRIGGER %s ON %s', v_wanted.name, v_wanted.relation);
-        END IF;
-        EXECUTE format('CREATE TRIGGER %s %s EXECUTE FUNCTION guard_schema.fencing_guard_unfenced(%L)',
-            v_wanted.name, v_wanted.definition, p_resource);
-    END LOOP;
-    -- a partition's copy of a trigger can be switched off by itself
-    FOR v_wanted IN
-        SELECT tgname AS name, tgrelid::regclass AS relation FROM pg_trigger
-        WHERE tgrelid IN (SELECT relid FROM pg_partition_tree(p_table)) AND tgenabled NOT IN ('O', 'A')
-            AND tgfoid = 'guard_schema.fencing_guard_unfenced'::regproc
-    LOOP
-        EXECUTE format('ALTER TABLE %s ENABLE TRIGGER %I', v_wanted.relation, v_wanted.name);
-    END LOOP;
-END
-$guard$;
-
--- Extends fencing_guard_enforce_2: the table accepts entries, and the usual row costs one cached query. The triggers
--- keep their names, function and argument, so a released enforce leaves them. Their condition is an overload of
--- fencing_guard_resource, which a released lift drops and a released script accepts from the table's owner.
+-- expression over the columns of a row, and must name objects outside pg_catalog with their schema. Idempotent. It
+-- waits for the table only if a trigger is missing, is disabled or has another expression. The triggers' condition is
+-- an overload of fencing_guard_resource, in which the usual row costs one cached query.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_enforce_3(
     p_table regclass, p_resource text, p_lock_timeout integer DEFAULT 5000
 ) RETURNS void LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
@@ -124,6 +60,7 @@ DECLARE
     v_name      text;
     v_table     text;
     v_condition text;
+    v_args      bytea := convert_to(p_resource, getdatabaseencoding()) || decode('00', 'hex');
     v_wanted    record;
 BEGIN
     PERFORM guard_schema.fencing_guard_lock_table(p_table, p_lock_timeout);
@@ -151,11 +88,11 @@ BEGIN
                     AND guard_schema.fencing_guard_admits(guard_schema.fencing_guard_resource($2));
             END$body$, v_table, p_resource || chr(10), v_name));
     EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO PUBLIC', v_condition);
+    -- AFTER triggers see the final row, which no other trigger can change
     FOR v_wanted IN
         SELECT operation, sides, name, installed.oid AS existing, ARRAY(
             SELECT refobjid FROM pg_depend WHERE classid = 'pg_trigger'::regclass AND objid = installed.oid
-                AND refclassid = 'pg_proc'::regclass AND tgenabled IN ('O', 'A')
-                AND tgargs = convert_to(p_resource, getdatabaseencoding()) || decode('00', 'hex')) AS calls
+                AND refclassid = 'pg_proc'::regclass AND tgenabled IN ('O', 'A') AND tgargs = v_args) AS calls
         FROM (VALUES
             ('fencing_guard_insert', 'INSERT', 'NEW, NEW'),
             ('fencing_guard_update', 'UPDATE', 'OLD, NEW'),
@@ -164,7 +101,7 @@ BEGIN
         LEFT JOIN pg_trigger AS installed ON tgrelid = p_table AND tgname = name
     LOOP
         CONTINUE WHEN v_condition::regprocedure::oid = ANY (v_wanted.calls);
-        -- the trigger of a release is only slower, which is no reason to wait for a table in use
+        -- the trigger of an earlier release is only slower, which is no reason to wait for a table in use
         IF 'guard_schema.fencing_guard_admits(text)'::regprocedure::oid = ANY (v_wanted.calls) THEN
             BEGIN
                 EXECUTE format('LOCK TABLE %s NOWAIT', v_table);
@@ -180,8 +117,43 @@ BEGIN
             || ' EXECUTE FUNCTION guard_schema.fencing_guard_unfenced(%L)',
             v_wanted.name, v_wanted.operation, v_table, v_wanted.sides, p_resource);
     END LOOP;
-    -- keeps these triggers, adds the others, and validates the expression and the owner of the overload
-    PERFORM guard_schema.fencing_guard_enforce_2(p_table, p_resource, p_lock_timeout);
+    -- A session caches the plan of this function, including the columns of the row. The plan names the table, so
+    -- altering the table invalidates it. A renamed table rejects writes until it is enforced again, because the old
+    -- name may mean another table.
+    EXECUTE format('CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_resource(%s) RETURNS text LANGUAGE sql STABLE'
+        || ' SET search_path = pg_catalog, pg_temp SET standard_conforming_strings = on AS %L', v_table, format(
+            E'SELECT CASE WHEN %1$L::regclass IS NOT NULL AND pg_typeof($1) = %1$L::regtype THEN (%2$s\n)::text END'
+            || ' FROM (SELECT ($1).*) AS %3$I', v_table, p_resource, v_name));
+    EXECUTE format('GRANT EXECUTE ON FUNCTION guard_schema.fencing_guard_resource(%s) TO PUBLIC', v_table);
+    IF EXISTS (SELECT FROM pg_proc JOIN pg_type ON pg_type.oid = proargtypes[0]
+        WHERE proname = 'fencing_guard_resource' AND pronamespace = 'guard_schema'::regnamespace AND typrelid = p_table
+            AND proowner NOT IN (
+                SELECT oid FROM pg_roles WHERE rolname = current_user
+                UNION ALL SELECT relowner FROM pg_class WHERE oid = p_table))
+    THEN
+        RAISE EXCEPTION 'the function fencing_guard_resource(%) belongs to another role', v_table USING ERRCODE = 'FG009';
+    END IF;
+    -- a partition can be truncated by itself
+    FOR v_wanted IN
+        SELECT relid AS relation, installed.oid AS existing
+        FROM (SELECT p_table AS relid UNION SELECT relid FROM pg_partition_tree(p_table)) AS parts
+        LEFT JOIN pg_trigger AS installed ON tgrelid = relid AND tgname = 'fencing_guard_truncate'
+        WHERE (tgenabled IN ('O', 'A') AND tgargs = v_args) IS NOT TRUE
+    LOOP
+        IF v_wanted.existing IS NOT NULL THEN
+            EXECUTE format('DROP TRIGGER fencing_guard_truncate ON %s', v_wanted.relation);
+        END IF;
+        EXECUTE format('CREATE TRIGGER fencing_guard_truncate BEFORE TRUNCATE ON %s'
+            || ' EXECUTE FUNCTION guard_schema.fencing_guard_unfenced(%L)', v_wanted.relation, p_resource);
+    END LOOP;
+    -- a partition's copy of a trigger can be switched off by itself
+    FOR v_wanted IN
+        SELECT tgname AS name, tgrelid::regclass AS relation FROM pg_trigger
+        WHERE tgrelid IN (SELECT relid FROM pg_partition_tree(p_table)) AND tgenabled NOT IN ('O', 'A')
+            AND tgfoid = 'guard_schema.fencing_guard_unfenced'::regproc
+    LOOP
+        EXECUTE format('ALTER TABLE %s ENABLE TRIGGER %I', v_wanted.relation, v_wanted.name);
+    END LOOP;
 END
 $guard$;
 

@@ -36,8 +36,7 @@ public final class HostileSchema {
             "fencing_guard_check_all_v1(varchar[], bigint[], varchar[], integer, integer)",
             "fencing_guard_holds(varchar)",
             "fencing_guard_explain_refusal_v1(varchar, bigint, varchar)",
-            "fencing_guard_enforce_2(regclass, varchar, integer)",
-            "fencing_guard_enforce_2(text, text, integer)",
+            "fencing_guard_enforce_3(regclass, varchar, integer)",
             "fencing_guard_lift_2(text, integer)");
 
     private static final List<String> BUILT_IN_OVERLOADS = List.of(
