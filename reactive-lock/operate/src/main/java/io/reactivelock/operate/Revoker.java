@@ -126,7 +126,7 @@ final class Revoker {
             throw new LockBackendException(
                     name,
                     LockBackendException.Kind.TRANSIENT,
-                    "the holder has its grant again, after a failover or a renewal by an older client; revoke again",
+                    "the holder has its grant again, after a failover; revoke again",
                     null);
         }
         if (lock.holds().isEmpty()) {

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The identity of a request. (R4)
  *
- * @param exact the hash with the body's bytes, which is all that earlier releases store and compare
+ * @param exact the hash with the body's bytes, which is the only one in the responses of early releases
  * @param canonical the hash with the body's canonical form
  * @param credentials the hash of the {@link Credentials}, or null if they are not compared
  */

@@ -18,9 +18,8 @@ import java.util.TreeSet;
  *
  * <p>Format 1 is ASCII: {@code http1 <fingerprint> <status> <headers> <length of the body> <body>}. Headers and body
  * are Base64. The headers are names and values in turn, each in the form of {@link DataOutputStream#writeUTF}. Two
- * names carry the canonical fingerprint and the removed headers. An earlier release replays them like any header.
- * The hash of the credentials is stored as the name of a removed header, so that no instance of the previous release
- * sends it to a client.
+ * names carry the canonical fingerprint and the removed headers. The hash of the credentials is stored as the name of
+ * a removed header.
  */
 record StoredResponse(Fingerprint fingerprint, Response response) {
     /** The most bytes of the headers, with 4 bytes for the lengths of each. */

@@ -344,7 +344,7 @@ class AttemptTest {
     }
 
     @Test
-    @DisplayName("R2: the fingerprint of JSON covers its exact bytes, as earlier releases store and compare it")
+    @DisplayName("R2: the fingerprint of JSON covers its exact bytes, as earlier releases have stored it")
     void keepsTheFingerprintOfJson() {
         String json = "{\"b\": 1, \"a\": 2}";
         String released = Digests.fingerprint("POST", "/", bytes(json));

@@ -23,6 +23,7 @@ enum GuardVersion {
     EIGHTH("79076176"),
     NINTH("3f4ea31e"),
     TENTH("ee40f955"),
+    ELEVENTH("e20dd244"),
     PREVIOUS(ReleasedSql.PREVIOUS),
     CURRENT(null);
 

@@ -30,7 +30,7 @@ import software.amazon.awssdk.services.dynamodb.model.PutItemResponse;
 final class DynamoRecordStore implements RecordStore {
     private static final String KEY = "name";
 
-    /** The servers' time in milliseconds, not before the write was sent. An older client's write removes it. */
+    /** The servers' time in milliseconds, not before the write was sent. Older records lack it. */
     private static final String WRITTEN_AT = "writtenAt";
 
     /** The writer's time of day in milliseconds, which can only contradict the servers' age of an item. (H20) */
@@ -91,7 +91,7 @@ final class DynamoRecordStore implements RecordStore {
             return Mono.justOrEmpty(ServerClock.dateOf(found))
                     .flatMap(now -> found.item().containsKey(WRITTEN_AT)
                             ? Mono.just(age(found.item(), now))
-                            // dates the record of an older client, so that a later process can tell its age
+                            // dates a record of an earlier release, so that a later process can tell its age
                             : replace(name, record, record).then(Mono.empty()));
         });
     }

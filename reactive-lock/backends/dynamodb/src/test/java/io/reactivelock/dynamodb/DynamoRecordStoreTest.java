@@ -89,7 +89,7 @@ class DynamoRecordStoreTest implements RecordStoreContract {
     }
 
     @Test
-    @DisplayName("H20: the first question dates an item that has no date, as that of an older client")
+    @DisplayName("H20: the first question dates an item that has no date, as that of an earlier release")
     void datesAnUndatedItem() {
         date = "unreadable";
         assertThat(get(store.create(name, held))).isTrue();

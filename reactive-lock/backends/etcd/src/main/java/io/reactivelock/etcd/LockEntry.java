@@ -9,9 +9,7 @@ import java.time.Duration;
  * The key of a holder or waiter.
  *
  * <p>A revocation marks the value, because a new key would be last in the queue. The mark is a plus sign, which sorts
- * before all digits, so that one comparison tells a live entry from a revoked or missing one. Older clients parse the
- * sign as part of the TTL. The mark therefore also adds an offset to the TTL: an older holder that misses its loss
- * finds a wrong TTL, and rewrites the entry to renew it. The operator's release then leaves that entry alone.
+ * before all digits, so that one comparison tells a live entry from a revoked or missing one.
  *
  * @param created the create revision, which orders the queue
  * @param modified the revision of the last change
@@ -26,7 +24,7 @@ record LockEntry(Holder holder, long created, long modified, long lease, long se
 
     private static final String REVOKED = "+";
 
-    /** Exceeds the longest lease time, in seconds. */
+    /** The stored format adds this number of seconds to the TTL of a revoked entry. */
     private static final long REVOKED_OFFSET = 100_000_000;
 
     /** Parses an entry. Throws a permanent error for a foreign key. */

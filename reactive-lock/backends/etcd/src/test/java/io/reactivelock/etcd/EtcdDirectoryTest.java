@@ -126,22 +126,6 @@ class EtcdDirectoryTest {
     }
 
     @Test
-    @DisplayName("O3: an older holder that misses its loss must rewrite its entry, which no release then deletes")
-    void sparesARewrittenEntry() {
-        get(client.tryAcquire(command(name, holder, 0)));
-        KeyValue held = fixture.stored(name).get(0);
-        ListedHold hold = revoke();
-
-        // Older clients parse the value like this, and keep an etcd lease alive only if its TTL is the requested one.
-        long seconds = Long.parseLong(fixture.stored(name).get(0).getValue().toStringUtf8());
-        assertThat(seconds).isGreaterThan(EtcdLease.seconds(client.leaseTimes().longest()));
-        fixture.put(held.getKey().toStringUtf8(), held.getValue().toStringUtf8(), held.getLease());
-
-        directory.release(name, hold).block(PATIENCE);
-        assertThat(hold().holder()).isEqualTo(holder);
-    }
-
-    @Test
     @DisplayName("O1: the remaining time falls without renewals, and is the whole TTL after a revocation")
     void reportsTheRemainingTime() {
         get(client.tryAcquire(command(name, holder, 0)));

@@ -33,7 +33,7 @@ final class MongoRecordStore implements RecordStore {
             .withWTimeout(SERVER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .withJournal(true);
 
-    /** The server replaces an empty timestamp with its time. An older client's write removes the field. */
+    /** The server replaces an empty timestamp with its time. Older records lack the field. */
     private static final String WRITTEN_AT = "writtenAt";
 
     /** The writer's time of day, in milliseconds. */
@@ -73,7 +73,7 @@ final class MongoRecordStore implements RecordStore {
                 .onErrorMap(e -> MongoErrors.of(name, e))
                 .map(dates -> dates.containsKey(WRITTEN_AT)
                         ? Mono.justOrEmpty(age(dates))
-                        // dates the record of an older client, so that a later process can tell its age
+                        // dates a record of an earlier release, so that a later process can tell its age
                         : replace(name, record, record).then(Mono.<RecordAge>empty()))
                 .defaultIfEmpty(Mono.just(RecordAge.ZERO))
                 .flatMap(age -> age);

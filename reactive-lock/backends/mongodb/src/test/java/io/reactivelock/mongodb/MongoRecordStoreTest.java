@@ -121,7 +121,7 @@ class MongoRecordStoreTest implements RecordStoreContract {
     }
 
     @Test
-    @DisplayName("H20: the server dates each write, and the first question dates the record of an older client")
+    @DisplayName("H20: the server dates each write, and the first question dates a record of an earlier release")
     void datesItsRecords() {
         String name = MongoFixture.name();
         MongoCollection<Document> records =

@@ -94,7 +94,6 @@ class KubernetesStoreTest extends StoreContract<KubernetesApplication> {
         }
     }
 
-    /** The release 2026-12-31 cannot start a Lease whose version is large, but continues one of today's version. */
     @ParameterizedTest(name = "from {0}")
     @ValueSource(longs = {0, NANOSECONDS})
     @Tag("mixed")

@@ -11,6 +11,7 @@ import io.reactivelock.upgrades.application.Scenario;
 import io.reactivelock.upgrades.application.SqlApplication;
 import java.sql.SQLException;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import reactor.core.publisher.Mono;
 
@@ -52,6 +53,7 @@ abstract class SqlStoreContract<A extends SqlApplication> extends StoreContract<
             }
             case "responses" -> checkResponses(today);
             case "canonical-responses" -> checkCanonicalResponse(today);
+            case "credentials" -> checkCredentials(today);
             default -> super.check(part, today);
         }
     }
@@ -90,6 +92,20 @@ abstract class SqlStoreContract<A extends SqlApplication> extends StoreContract<
             assertThat(payments.post("", Payments.KEY_OF_EQUAL_JSON, Payments.ORDER))
                     .as("a retry with equal JSON in other bytes")
                     .isEqualTo(reply("first", true));
+        }
+    }
+
+    private static void checkCredentials(SqlApplication today) {
+        try (Payments payments = new Payments(today, "second")) {
+            Function<Map<String, String>, Payments.Reply> post =
+                    headers -> payments.post("", Payments.KEY_WITH_CREDENTIALS, Payments.ORDER, headers);
+
+            assertThat(post.apply(Payments.CREDENTIALS))
+                    .as("a retry with the stored credentials")
+                    .isEqualTo(reply("first", true));
+            assertThat(post.apply(Map.of("Authorization", "Bearer bob")).status())
+                    .as("another user with the stored key")
+                    .isEqualTo(422);
         }
     }
 

@@ -13,7 +13,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class ReleasedSql {
     /** The newest release, which is the only one whose instances may run beside today's. */
-    public static final String PREVIOUS = "e20dd244";
+    public static final String PREVIOUS = "8ef5eb368";
 
     private static final String RESOURCES = "/src/main/resources/io/reactivelock/";
     private static final Map<String, String> SCRIPTS = new ConcurrentHashMap<>();

@@ -16,6 +16,7 @@ import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.SqlConnectOptions;
 import java.util.List;
+import java.util.Map;
 import reactor.core.publisher.Mono;
 
 /** A service with idempotent requests on a loopback port, and its client. */
@@ -28,6 +29,12 @@ public final class Payments implements AutoCloseable {
 
     /** The key of a request whose JSON equals {@link #ORDER}, but has other bytes. */
     public static final String KEY_OF_EQUAL_JSON = "spaced";
+
+    /** The key of an anonymous request with {@link #CREDENTIALS}. It has no UUID, so another user can choose it too. */
+    public static final String KEY_WITH_CREDENTIALS = "order-81";
+
+    public static final Map<String, String> CREDENTIALS =
+            Map.of("Authorization", "Bearer ada", "Cookie", "theme=dark; session=4711");
 
     private static final String HOST = "127.0.0.1";
 
@@ -67,22 +74,28 @@ public final class Payments implements AutoCloseable {
     static void record(SqlApplication application) {
         try (Payments payments = new Payments(application, "first")) {
             for (String caller : CALLERS) {
-                payments.create(caller, KEY, ORDER);
+                payments.create(caller, KEY, ORDER, Map.of());
             }
             Scenario.report("responses");
-            payments.create("", KEY_OF_EQUAL_JSON, "{ \"order\": 81 }");
+            payments.create("", KEY_OF_EQUAL_JSON, "{ \"order\": 81 }", Map.of());
             Scenario.report("canonical-responses");
+            payments.create("", KEY_WITH_CREDENTIALS, ORDER, CREDENTIALS);
+            Scenario.report("credentials");
         }
     }
 
-    private void create(String caller, String key, String body) {
-        Reply reply = post(caller, key, body);
+    private void create(String caller, String key, String body, Map<String, String> headers) {
+        Reply reply = post(caller, key, body, headers);
         if (reply.status() != 201) {
             throw new AssertionError("Expected the status 201, but got " + reply);
         }
     }
 
     public Reply post(String caller, String key, String body) {
+        return post(caller, key, body, Map.of());
+    }
+
+    public Reply post(String caller, String key, String body, Map<String, String> headers) {
         RequestOptions options = new RequestOptions()
                 .setMethod(HttpMethod.POST)
                 .setHost(HOST)
@@ -91,6 +104,7 @@ public final class Payments implements AutoCloseable {
                 .putHeader("Caller", Integer.toString(CALLERS.indexOf(caller)))
                 .putHeader("Content-Type", "application/json")
                 .putHeader("Idempotency-Key", key);
+        headers.forEach(options::putHeader);
         return await(client.request(options)
                 .compose(request -> request.send(body)
                         .compose(response -> response.body()

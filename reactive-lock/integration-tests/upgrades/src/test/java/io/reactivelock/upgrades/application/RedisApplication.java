@@ -1,6 +1,7 @@
 package io.reactivelock.upgrades.application;
 
 import io.lettuce.core.RedisClient;
+import io.lettuce.core.api.reactive.RedisReactiveCommands;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.redis.RedisFencingGuard;
@@ -11,7 +12,6 @@ import java.util.function.UnaryOperator;
 import reactor.core.publisher.Mono;
 
 /** The address is a Redis URI. */
-@SuppressWarnings("deprecation") // also runs on the Lettuce of earlier releases
 public class RedisApplication implements GuardedApplication {
     private final RedisClient client;
     private final RedisLockBackend backend;
@@ -24,7 +24,7 @@ public class RedisApplication implements GuardedApplication {
     RedisApplication(List<String> address, UnaryOperator<RedisLockBackend> options) {
         client = RedisClient.create(address.get(0));
         backend = options.apply(RedisLockBackend.create(client));
-        guard = RedisFencingGuard.create(client.connect().reactive());
+        guard = RedisFencingGuard.create(client.connect().commands(RedisReactiveCommands.factory()));
     }
 
     @Override
