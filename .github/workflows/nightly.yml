@@ -75,10 +75,6 @@ jobs:
             minutes: 60
             run: benchmarks/mutations/pit
             keep: target/pit/
-          - name: costs beside the previous commit
-            minutes: 45
-            run: set -o pipefail; benchmarks/speed/compare HEAD~1 "$REACTIVELOCK_REDIS_EXECUTABLE" --rounds 1 | tee compare.md
-            keep: compare.md
           # shared runners are slow; below this rate a run would be void, not green
           - name: real faults
             minutes: 60

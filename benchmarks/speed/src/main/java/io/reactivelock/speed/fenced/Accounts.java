@@ -9,29 +9,20 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** The table that {@link FencedWrite} updates. */
-public final class Accounts {
+final class Accounts {
     private Accounts() {}
 
-    /**
-     * Recreates and fills the table, and advances the fence of each row.
-     *
-     * @param url the R2DBC URL of the server
-     */
-    public static void create(String url) {
+    /** Creates and fills the table, and advances the fence of each row. */
+    static void create(String url) {
         ConnectionPool pool = pool(url);
         R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
         String fill = "INSERT INTO account SELECT id, 0 FROM generate_series(0, " + (WriteForm.ROWS - 1) + ") AS id";
-        String fence = "UPDATE account SET fence = " + WriteForm.TOKEN.value() + ", fence_holder = '"
-                + WriteForm.TOKEN.holder() + "'";
         try {
             guard.createSchema()
-                    .then(execute(pool, "DROP TABLE IF EXISTS account"))
                     .then(execute(pool, "CREATE TABLE account (id int PRIMARY KEY, amount bigint NOT NULL)"))
                     .then(execute(pool, fill))
                     .thenMany(Flux.range(0, WriteForm.ROWS)
                             .concatMap(row -> guard.advance(WriteForm.resource(row), WriteForm.TOKEN)))
-                    .then(guard.fenceRows(WriteForm.IN_ROWS))
-                    .then(execute(pool, fence))
                     .then(execute(pool, "VACUUM ANALYZE"))
                     .block();
         } finally {

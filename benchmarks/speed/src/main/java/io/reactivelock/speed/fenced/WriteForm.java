@@ -4,7 +4,6 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Statement;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.pgguard.VertxFencingGuard;
 import io.reactivelock.speed.harness.Chains;
@@ -24,7 +23,7 @@ import reactor.core.publisher.Mono;
 /** How a row is written: with or without the guard, over R2DBC or Vert.x. */
 public enum WriteForm {
     /** The statement alone, in auto-commit. */
-    PLAIN("R2DBC, unfenced") {
+    PLAIN {
         @Override
         Writes open(ConnectionFactory pool, String url) {
             return reactive(row -> Mono.usingWhen(
@@ -36,24 +35,15 @@ public enum WriteForm {
         }
     },
     /** The statement through {@link R2dbcFencingGuard#update}. */
-    FENCED("R2DBC, fenced") {
+    FENCED {
         @Override
         Writes open(ConnectionFactory pool, String url) {
             R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
             return reactive(row -> guard.update(resource(row), TOKEN, SQL, statement -> bind(statement, row)));
         }
     },
-    /** The statement through {@link R2dbcFencingGuard#update} with a fence in the row. */
-    ROW_FENCED("R2DBC, row fence") {
-        @Override
-        Writes open(ConnectionFactory pool, String url) {
-            R2dbcFencingGuard guard = R2dbcFencingGuard.create(pool);
-            return reactive(
-                    row -> guard.update(IN_ROWS, String.valueOf(row), TOKEN, SQL, statement -> bind(statement, row)));
-        }
-    },
     /** The statement alone, over the Vert.x PostgreSQL client. */
-    VERTX_PLAIN("Vert.x, unfenced") {
+    VERTX_PLAIN {
         @Override
         Writes open(ConnectionFactory pool, String url) {
             return onVertx(
@@ -65,22 +55,12 @@ public enum WriteForm {
         }
     },
     /** The statement through {@link VertxFencingGuard#update}. */
-    VERTX_FENCED("Vert.x, fenced") {
+    VERTX_FENCED {
         @Override
         Writes open(ConnectionFactory pool, String url) {
             return onVertx(url, own -> {
                 VertxFencingGuard guard = VertxFencingGuard.create(own);
                 return row -> guard.update(resource(row), TOKEN, SQL, Tuple.of(1L, row));
-            });
-        }
-    },
-    /** The statement through {@link VertxFencingGuard#update} with a fence in the row. */
-    VERTX_ROW_FENCED("Vert.x, row fence") {
-        @Override
-        Writes open(ConnectionFactory pool, String url) {
-            return onVertx(url, own -> {
-                VertxFencingGuard guard = VertxFencingGuard.create(own);
-                return row -> guard.update(IN_ROWS, String.valueOf(row), TOKEN, SQL, Tuple.of(1L, row));
             });
         }
     };
@@ -91,17 +71,8 @@ public enum WriteForm {
     /** The fencing token used for all rows. */
     static final FencingToken TOKEN = new FencingToken(1, new Holder(1, 1));
 
-    /** The fence in the rows of the table. */
-    static final RowFence IN_ROWS = RowFence.of("account", "id", "account:");
-
     private static final int CONNECTIONS = 8;
     private static final String SQL = "UPDATE account SET amount = amount + $1 WHERE id = $2";
-
-    private final String title;
-
-    WriteForm(String title) {
-        this.title = title;
-    }
 
     /** A writer that updates the rows in order, with the given concurrency, and blocks until all writes complete. */
     interface Writes extends AutoCloseable {
@@ -109,10 +80,6 @@ public enum WriteForm {
 
         @Override
         void close();
-    }
-
-    String title() {
-        return title;
     }
 
     /**

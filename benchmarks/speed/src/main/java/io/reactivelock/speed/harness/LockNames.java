@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.stream.IntStream;
 
-/** Lock names with a random prefix, so that subjects that take turns on one server do not share any state there. */
+/** Lock names with a random prefix, so that trials on one server do not share any state there. */
 public final class LockNames {
     private final List<String> names;
 

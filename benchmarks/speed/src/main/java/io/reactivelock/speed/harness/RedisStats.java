@@ -11,8 +11,6 @@ import java.util.regex.Pattern;
 
 /** The statistics that a Redis server reports. */
 public final class RedisStats implements AutoCloseable {
-    private static final Pattern SCRIPT_CALLS =
-            Pattern.compile("cmdstat_(?:eval|evalsha|eval_ro|evalsha_ro|fcall|fcall_ro):calls=(\\d+)");
     private static final Pattern CPU = Pattern.compile("used_cpu_(?:sys|user):([\\d.]+)");
 
     private final RedisClient client;
@@ -28,32 +26,12 @@ public final class RedisStats implements AutoCloseable {
         this.connection = client.connect();
     }
 
-    /** Returns how many scripts were called since the server started. */
-    public long scriptCalls() {
-        return (long) sum(SCRIPT_CALLS, redis().info("commandstats"));
-    }
-
-    /**
-     * Returns how often clients or scripts have called a command since the server started.
-     *
-     * @param command the command name in lower case
-     */
-    public long calls(String command) {
-        Pattern calls = Pattern.compile("cmdstat_" + Pattern.quote(command) + ":calls=(\\d+)");
-        return (long) sum(calls, redis().info("commandstats"));
-    }
-
-    /** Returns the seconds of CPU that the server has used, in user and system mode. */
-    public double cpuSeconds() {
-        return sum(CPU, redis().info("cpu"));
-    }
-
-    /** Reads the CPU time without Lettuce, whose use would make the JIT compiler of a benchmark JVM work again. */
+    /** Returns the seconds of CPU that a server has used. Lettuce would make this JVM's JIT compiler work again. */
     public static double cpuSeconds(String redis) {
         URI server = URI.create(redis);
         try (Socket socket = new Socket(server.getHost(), server.getPort())) {
             socket.getOutputStream().write("INFO cpu\r\nQUIT\r\n".getBytes(StandardCharsets.UTF_8));
-            return sum(CPU, new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
+            return sum(new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8));
         } catch (IOException e) {
             throw new BenchmarkException("Cannot read the CPU time of " + redis + ": " + e, e);
         }
@@ -69,8 +47,8 @@ public final class RedisStats implements AutoCloseable {
         return connection.sync();
     }
 
-    private static double sum(Pattern pattern, String info) {
-        return pattern.matcher(info)
+    private static double sum(String info) {
+        return CPU.matcher(info)
                 .results()
                 .mapToDouble(found -> Double.parseDouble(found.group(1)))
                 .sum();

@@ -5,7 +5,7 @@ import java.time.Duration;
 /**
  * The size of the benchmarks that measure the rate of sales.
  *
- * @param starts how often the JVM is started anew, also for hand-offs; the median of the starts counts
+ * @param starts how often the JVM is started anew; the median of the starts counts
  * @param warmUpLimit the time after which a warm-up ends although the JIT compiler is still at work
  * @param turns how many turns each form has with each load in one start
  */

@@ -1,4 +1,4 @@
-/** Shared benchmark infrastructure: run plans, the JMH runner, server statistics and results. */
+/** Shared benchmark infrastructure: run plans, the servers of a JMH trial, server statistics and results. */
 @NullMarked
 package io.reactivelock.speed.harness;
 

@@ -35,9 +35,9 @@ public class LockedTransaction extends ServerBenchmark {
 
     @Override
     public void open(TrialServers servers) {
-        String redis = servers.redis();
-        String database = servers.postgres(url -> Items.createSchema(new Servers(Product.POSTGRESQL, url, redis)));
-        shop = new Shop(form, new Servers(Product.POSTGRESQL, database, redis));
+        Servers addresses = new Servers(Product.POSTGRESQL, servers.postgres(), servers.redis());
+        Items.createSchema(addresses);
+        shop = new Shop(form, addresses);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.pgguard.VertxFencingGuard;
 import io.reactivelock.redis.RedisLockBackend;
+import io.reactivelock.speed.harness.Pools;
 import io.reactivelock.speed.subject.Redisson;
 import io.reactivelock.speed.subject.Subject;
 import io.reactivelock.vertx.VertxLockClient;
@@ -89,7 +90,7 @@ record VertxCheckout(Context context, Function<Order, Future<?>> sale, Runnable 
         SqlConnectOptions options = SqlConnectOptions.fromUri(
                         uri.getScheme() + "://" + uri.getAuthority() + uri.getPath())
                 .setCachePreparedStatements(true);
-        return Pool.pool(vertx, options, new PoolOptions().setMaxSize(Servers.CONNECTIONS));
+        return Pool.pool(vertx, options, new PoolOptions().setMaxSize(Pools.CONNECTIONS));
     }
 
     private static Future<Integer> sell(SqlClient tx, ItemTable.Sql sql, int item) {

@@ -17,7 +17,7 @@ import reactor.core.scheduler.Scheduler;
 import reactor.core.scheduler.Schedulers;
 
 /** A blocking ShedLock provider, run on dedicated threads. It cannot wait for a lock. */
-public final class ShedLock implements MeasuredLock {
+final class ShedLock implements MeasuredLock {
     private static final int MAX_THREADS = 256;
 
     private final LockProvider provider;
@@ -25,14 +25,7 @@ public final class ShedLock implements MeasuredLock {
     private final Duration leaseTime;
     private final Runnable end;
 
-    /**
-     * Creates a client for a provider.
-     *
-     * @param provider the lock provider
-     * @param leaseTime the lease time of each lock
-     * @param end closes the provider's resources
-     */
-    public ShedLock(LockProvider provider, Duration leaseTime, Runnable end) {
+    private ShedLock(LockProvider provider, Duration leaseTime, Runnable end) {
         this.provider = provider;
         this.leaseTime = leaseTime;
         this.end = end;

@@ -8,21 +8,10 @@ import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactor
 import org.springframework.integration.redis.util.RedisLockRegistry;
 import org.springframework.integration.redis.util.RedisLockRegistry.RedisLockType;
 import org.springframework.integration.support.locks.DistributedLock;
-import org.springframework.integration.support.locks.LockRegistry;
 
-/** The registries of Spring Integration. */
-public final class SpringIntegration {
+/** Spring Integration's registry for Redis. */
+final class SpringIntegration {
     private SpringIntegration() {}
-
-    /**
-     * Creates a client for a registry.
-     *
-     * @param registry the lock registry
-     * @param end closes the registry's resources
-     */
-    public static MeasuredLock on(LockRegistry<DistributedLock> registry, Runnable end) {
-        return new ThreadOwnedLocks(name -> lock(registry.obtain(name)), end);
-    }
 
     private static ThreadOwnedLock lock(DistributedLock lock) {
         return new ThreadOwnedLock() {
@@ -45,7 +34,7 @@ public final class SpringIntegration {
         connections.start();
         RedisLockRegistry registry = new RedisLockRegistry(connections, "benchmark", leaseTime);
         registry.setRedisLockType(RedisLockType.PUB_SUB_LOCK);
-        return on(registry, () -> {
+        return new ThreadOwnedLocks(name -> lock(registry.obtain(name)), () -> {
             registry.destroy();
             connections.destroy();
         });

@@ -1,51 +1,28 @@
 package io.reactivelock.speed.subject;
 
+import io.reactivelock.redis.RedisLockBackend;
 import java.time.Duration;
-import java.util.Map;
-import java.util.Objects;
 
 /** The lock implementations measured on Redis. */
 public enum Subject {
     /** The baseline: {@code SET NX PX}, then a compare-and-delete script, on one connection. No waiting or renewal. */
-    BARE_LETTUCE("bare Lettuce"),
+    BARE_LETTUCE,
     /** Reactive Lock with default options. */
-    REACTIVE_LOCK("Reactive Lock"),
+    REACTIVE_LOCK,
     /** {@code RLockReactive} with a thread id passed, renewed by its watchdog. */
-    REDISSON("Redisson"),
+    REDISSON,
     /** Redisson's fair lock from {@code getFairLock}, used like {@link #REDISSON}. */
-    REDISSON_FAIR("Redisson, fair"),
+    REDISSON_FAIR,
     /** The blocking, thread-owned {@code RedisLockRegistry}, run on dedicated threads. Pub/sub wakes its waiters. */
-    SPRING_INTEGRATION("Spring Integration"),
+    SPRING_INTEGRATION,
     /** ShedLock's core with the commands of its Redis providers. It blocks and cannot wait for a lock. */
-    SHEDLOCK("ShedLock core");
+    SHEDLOCK;
 
     /** The lease time of all subjects. */
     public static final Duration LEASE_TIME = Duration.ofSeconds(30);
 
     /** The wait time of all subjects that can wait. */
     public static final Duration WAIT_TIME = Duration.ofMinutes(2);
-
-    private final String title;
-
-    Subject(String title) {
-        this.title = title;
-    }
-
-    /** Returns the name for tables and charts. */
-    public String title() {
-        return title;
-    }
-
-    /**
-     * Returns this subject's entry in a map of measurements.
-     *
-     * @param measured the measurements by subject, which must include this subject
-     * @param <T> the type of the measurement
-     * @return the measurement of this subject
-     */
-    public <T> T in(Map<Subject, T> measured) {
-        return Objects.requireNonNull(measured.get(this), title);
-    }
 
     /**
      * Opens a client with its own connections.
@@ -67,7 +44,7 @@ public enum Subject {
     public MeasuredLock open(String redis, Duration leaseTime) {
         return switch (this) {
             case BARE_LETTUCE -> new BareLettuce(redis, leaseTime);
-            case REACTIVE_LOCK -> ReactiveLock.redis(redis, leaseTime);
+            case REACTIVE_LOCK -> new ReactiveLock(RedisLockBackend.create(redis), leaseTime);
             case REDISSON -> Redisson.plain(redis, leaseTime);
             case REDISSON_FAIR -> Redisson.fair(redis, leaseTime);
             case SPRING_INTEGRATION -> SpringIntegration.redis(redis, leaseTime);

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Test;
 
 /** Keeps the README's figures equal to the tables that they come from. */
 class FiguresTest {
-    private static final String NOT_MEASURED = "not measured";
-    private static final Pattern QUOTED =
-            Pattern.compile("\\d+[.,]\\d+|\\d+(?= stale| updates)|(?<=\\| )\\d+(?= \\|)|" + NOT_MEASURED);
+    private static final String RESULTS = "benchmarks/speed/README.md";
+    private static final String SALE = "A guarded sale";
+    private static final Pattern QUOTED = Pattern.compile("\\d+[.,]\\d+|\\d+(?= stale| updates)|(?<=\\| )\\d+(?= \\|)");
 
     @Test
     void quotesThePublishedFigures() {
@@ -21,17 +21,17 @@ class FiguresTest {
                 find("README.md", "## Performance and reliability(.*?)\n## ").replaceAll("\\s+", " ");
 
         Stream<String> published = Stream.of(
-                        ratios("sale", "Reactor, the lock without a guard"),
-                        ratios("sale", "Reactor, Redisson's fenced lock and an upsert"),
-                        ratios("sale", "Reactor on R2DBC, `lockAndWrite`"),
-                        ratios("sale", "Mutiny, `lockAndWrite`"),
-                        ratios("sale", "`@Locked @Transactional` on R2DBC"),
-                        ratios("sale-delayed", "Reactor on R2DBC, `lockAndWrite`"),
-                        ratios("sale-delayed", "`@Locked @Transactional` on R2DBC"),
-                        ratios("sale-mysql", "Reactor on R2DBC, `lockAndWrite`"),
-                        ratios("sale-mysql", "`@Locked @Transactional` on R2DBC"),
-                        ratios("rivals", "PostgreSQL, the starter's default"),
-                        ratios("rivals", "MariaDB, the starter's default"),
+                        ratios(SALE, "Reactor, the lock without a guard"),
+                        ratios(SALE, "Reactor, Redisson's fenced lock and an upsert"),
+                        ratios(SALE, "Reactor on R2DBC, `lockAndWrite`"),
+                        ratios(SALE, "Mutiny, `lockAndWrite`"),
+                        ratios(SALE, "`@Locked @Transactional` on R2DBC"),
+                        ratios("With network delay", "Reactor on R2DBC, `lockAndWrite`"),
+                        ratios("With network delay", "`@Locked @Transactional` on R2DBC"),
+                        ratios("A guarded sale on MySQL", "Reactor on R2DBC, `lockAndWrite`"),
+                        ratios("A guarded sale on MySQL", "`@Locked @Transactional` on R2DBC"),
+                        ratios("Compared with other libraries", "PostgreSQL, the starter's default"),
+                        ratios("Compared with other libraries", "MariaDB, the starter's default"),
                         List.of(
                                 find("docs/reliability.md", "stale writes accepted \\| \\*\\*0\\*\\* of ([\\d,]+)"),
                                 find("docs/reliability.md", "([\\d,]+) with a lock alone")))
@@ -41,20 +41,25 @@ class FiguresTest {
                 .containsExactlyElementsOf(published.toList());
     }
 
-    /** Returns a row's medians for reused, new and contended locks, without the spread that follows them. */
-    private static List<String> ratios(String table, String label) {
-        // Only the first table after the marker has rates. The CPU times below it have the same labels.
-        List<List<String>> rows = find("benchmarks/speed/README.md", "<!-- published: " + table + " -->.*?(\\|.*?)\n\n")
+    @Test
+    void namesTheCommitOfThePublishedRun() {
+        assertThat(find("README.md", "of commit (\\w+)")).isEqualTo(find(RESULTS, "from commit (\\w+)"));
+    }
+
+    /** Returns a row's ratios for reused, new and contended locks. */
+    private static List<String> ratios(String heading, String label) {
+        // Only the first table under the heading has rates. The CPU times below it have the same labels.
+        List<List<String>> rows = find(RESULTS, "# " + heading + "\n.*?(\\|.*?)\n\n")
                 .lines()
                 .map(line -> List.of(line.split(" ?\\| ?", -1)))
                 .toList();
         List<String> row = rows.stream()
                 .filter(cells -> cells.contains(label))
                 .findFirst()
-                .orElseThrow(() -> new AssertionError("The table " + table + " has no row " + label));
+                .orElseThrow(() -> new AssertionError("The table under " + heading + " has no row " + label));
         return Stream.of("16 items", "new names", "16 on one item")
                 .map(rows.get(0)::indexOf)
-                .map(column -> column < 0 ? NOT_MEASURED : row.get(column).replaceFirst(" \\(.*", ""))
+                .map(row::get)
                 .toList();
     }
 
