@@ -30,17 +30,7 @@
           <groupId>org.postgresql</groupId>
           <artifactId>r2dbc-postgresql</artifactId>
         </exclusion>
-        <exclusion>
-          <groupId>io.reactivelock</groupId>
-          <artifactId>reactive-lock-requires-scram</artifactId>
-        </exclusion>
       </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-requires-jdk</artifactId>
-      <version>${project.version}</version>
-      <scope>runtime</scope>
     </dependency>
     <!-- the guard's contracts -->
     <dependency>
@@ -53,10 +43,6 @@
         <exclusion>
           <groupId>org.postgresql</groupId>
           <artifactId>r2dbc-postgresql</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>io.reactivelock</groupId>
-          <artifactId>reactive-lock-requires-scram</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

@@ -48,12 +48,6 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-requires-lettuce</artifactId>
-      <version>${project.version}</version>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard-core</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>

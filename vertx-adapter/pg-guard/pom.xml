@@ -42,18 +42,6 @@
       <artifactId>vertx-pg-client</artifactId>
     </dependency>
     <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-requires-scram</artifactId>
-      <version>${project.version}</version>
-      <scope>runtime</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>com.ongres.scram</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
       <groupId>io.vertx</groupId>
       <artifactId>vertx-mysql-client</artifactId>
       <scope>test</scope>

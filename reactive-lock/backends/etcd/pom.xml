@@ -67,12 +67,6 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-requires-grpc</artifactId>
-      <version>${project.version}</version>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

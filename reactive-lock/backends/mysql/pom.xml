@@ -36,12 +36,6 @@
       <groupId>io.r2dbc</groupId>
       <artifactId>r2dbc-spi</artifactId>
     </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-requires-jdk</artifactId>
-      <version>${project.version}</version>
-      <scope>runtime</scope>
-    </dependency>
     <!-- The user chooses one of the two drivers. -->
     <dependency>
       <groupId>org.mariadb</groupId>

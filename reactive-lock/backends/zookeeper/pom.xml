@@ -45,12 +45,6 @@
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>
-      <artifactId>reactive-lock-requires-zookeeper</artifactId>
-      <version>${project.version}</version>
-      <scope>runtime</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.reactivelock</groupId>
       <artifactId>reactive-lock-testkit</artifactId>
       <version>${project.version}</version>
       <scope>test</scope>

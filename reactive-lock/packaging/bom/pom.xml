@@ -255,61 +255,6 @@
         <artifactId>reactive-lock-quarkus</artifactId>
         <version>${project.version}</version>
       </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-lettuce</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-r2dbc</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-scram</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-azure</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-grpc</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-zookeeper</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-coroutines</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-json</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-kubernetes</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-jdk</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.reactivelock</groupId>
-        <artifactId>reactive-lock-requires-httpserver</artifactId>
-        <version>${project.version}</version>
-      </dependency>
     </dependencies>
   </dependencyManagement>
 

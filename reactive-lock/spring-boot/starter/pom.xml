@@ -36,13 +36,6 @@
       <groupId>io.reactivelock</groupId>
       <artifactId>fencing-guard</artifactId>
       <version>${project.version}</version>
-      <exclusions>
-        <!-- On the module path it requires SCRAM 3, but the R2DBC driver of Spring Boot 3.5 brings SCRAM 2. -->
-        <exclusion>
-          <groupId>io.reactivelock</groupId>
-          <artifactId>reactive-lock-requires-scram</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.reactivelock</groupId>

@@ -1,8 +1,8 @@
 package io.reactivelock.consumers;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.releases.JavaProgram;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
@@ -12,7 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.maven.shared.invoker.MavenInvocationException;
 import org.junit.jupiter.api.BeforeAll;
@@ -23,7 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Puts each project of {@link ArtifactProjects} on the module path, with only the libraries that Maven gives it. */
+/**
+ * Runs each project of {@link ArtifactProjects} on the module path, with the manual's option and only the libraries
+ * that Maven gives it.
+ */
 @Tag("nightly")
 @DisplayName("A user's module with our artifacts alone")
 class ModulePathTest {
@@ -42,23 +44,12 @@ class ModulePathTest {
             .map(store -> "reactive-lock-" + store)
             .toList();
 
-    private static final Pattern NOT_NEEDED = Pattern.compile(String.join(
-            "|",
-            // annotations
-            "org\\.jspecify|org\\.checkerframework.*|.*\\.annotations?",
-            // native code, which has a fallback in Java
-            "io\\.netty\\..*(epoll|kqueue|macos|tcnative|quic).*",
-            // codecs that no store or guard uses
-            "io\\.netty\\.codec\\.(compression|marshalling|protobuf|unused)",
-            // Jackson 3, which Vert.x uses only if Jackson 2 is absent
-            "tools\\.jackson\\.(core|databind)",
-            // an application requires these for its own use of Vert.x's JSON, and of Spring
-            "com\\.fasterxml\\.jackson\\.core|org\\.apache\\.commons\\.logging"));
+    private static final String KOTLIN = "reactive-lock-kotlin";
 
     @BeforeAll
     static void resolve() throws IOException, MavenInvocationException {
         Set<String> projects = new TreeSet<>(ArtifactProjects.withProgram());
-        projects.addAll(List.of(ArtifactProjects.README, "reactive-lock-kotlin"));
+        projects.addAll(List.of(ArtifactProjects.README, KOTLIN));
         ArtifactProjects.resolved(List.copyOf(projects));
     }
 
@@ -68,14 +59,14 @@ class ModulePathTest {
         return others;
     }
 
-    /** Maven and Gradle load all modules for tests, so the artifacts for tests need not require their libraries. */
-    static Stream<String> projectsForProduction() throws IOException {
-        return ArtifactProjects.withProgram().stream().filter(project -> !project.startsWith("reactive-lock-test"));
+    private static List<String> documentedOption() throws IOException {
+        String command = Page.read("docs/supported.md").block("sh", "--add-modules");
+        List<String> words = List.of(command.split("\\s+"));
+        int option = words.indexOf("--add-modules");
+        return words.subList(option, option + 2);
     }
 
-    @Test
-    @DisplayName("runs the README's program")
-    void runsTheReadme() throws Exception {
+    private static String readme() throws IOException {
         String program = Files.readString(Path.of("../../../docs/example/src/main/java/Shop.java"));
         program =
                 Page.replace(program, "redis://localhost", RedisServer.shared().uri());
@@ -84,10 +75,21 @@ class ModulePathTest {
                 "r2dbc:postgresql://postgres:secret@localhost/postgres",
                 PostgresServer.shared().r2dbcUrl());
         // A developer's own variables must not redirect the test.
-        program = program.replace("System.getenv()", "java.util.Map.<String, String>of()");
+        return program.replace("System.getenv()", "java.util.Map.<String, String>of()");
+    }
 
-        assertThat(Program.of(ArtifactProjects.README).runAsModule("Shop", program))
+    @Test
+    @DisplayName("runs the README's program")
+    void runsTheReadme() throws Exception {
+        assertThat(Program.of(ArtifactProjects.README).runAsModule("Shop", readme(), documentedOption()))
                 .contains("Sold: 1\n");
+    }
+
+    @Test
+    @DisplayName("fails without the option, with the error that the manual names")
+    void failsWithoutTheOption() {
+        assertThatThrownBy(() -> Program.of(ArtifactProjects.README).runAsModule("Shop", readme(), List.of()))
+                .hasMessageContaining("NoClassDefFoundError");
     }
 
     @ParameterizedTest(name = "{0}")
@@ -96,7 +98,7 @@ class ModulePathTest {
     void runsAStore(String project) throws Exception {
         String program = ArtifactProjects.program(project);
 
-        assertThat(Program.of(project).environment(Servers.of(program)).runAsModule("Main", program))
+        assertThat(Program.of(project).environment(Servers.of(program)).runAsModule("Main", program, documentedOption()))
                 .contains("held ");
     }
 
@@ -107,26 +109,20 @@ class ModulePathTest {
         runsAStore(project);
     }
 
-    /** A driver uses some libraries only for a password or a proxy, so a run does not miss them. */
-    @ParameterizedTest(name = "{0}")
-    @MethodSource("projectsForProduction")
-    @DisplayName("gets the module of each library")
-    void resolvesEachLibrary(String project) throws IOException {
-        assertResolved(project, ArtifactProjects.program(project));
-    }
-
     @Test
-    @DisplayName("gets the module of each library for coroutines")
-    void resolvesEachLibraryForCoroutines() throws IOException {
-        assertResolved("reactive-lock-kotlin", "import io.reactivelock.LockClient");
-    }
+    @DisplayName("loads the bridge from Reactor to coroutines")
+    void loadsTheBridgeToCoroutines() throws Exception {
+        String program = """
+                import io.reactivelock.LockClient;
 
-    private static void assertResolved(String project, String program) throws IOException {
-        List<Path> libraries = JavaProgram.split(UserProjects.classPath(project));
+                public class Main {
+                    public static void main(String[] args) throws Exception {
+                        System.out.println(Class.forName("kotlinx.coroutines.reactor.ReactorContext").getModule());
+                    }
+                }
+                """;
 
-        assertThat(new UserModule(libraries, program).unresolved())
-                .as("the modules that %s lacks; see reactive-lock/packaging/requires/README.md", project)
-                .filteredOn(NOT_NEEDED.asMatchPredicate().negate())
-                .isEmpty();
+        assertThat(Program.of(KOTLIN).runAsModule("Main", program, documentedOption()))
+                .contains("module kotlinx.coroutines.reactor");
     }
 }

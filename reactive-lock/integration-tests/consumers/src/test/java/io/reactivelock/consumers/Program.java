@@ -124,8 +124,8 @@ final class Program {
         return run(onClassPath(mainClass, arguments));
     }
 
-    /** Compiles a class without a package into a {@link UserModule}, and runs it on the module path. */
-    String runAsModule(String mainClass, String code) throws IOException, InterruptedException {
+    /** Compiles a class without a package into a {@link UserModule}, and runs it with these JVM options. */
+    String runAsModule(String mainClass, String code, List<String> options) throws IOException, InterruptedException {
         UserModule module = new UserModule(libraries, code);
         Path home = Files.createTempDirectory(folder, "module");
         Path compiled = home.resolve("classes");
@@ -136,6 +136,7 @@ final class Program {
                 module.paths(compiled),
                 compiled);
         List<String> launch = new ArrayList<>(module.paths(compiled));
+        launch.addAll(options);
         launch.addAll(List.of("--module", UserModule.NAME + "/shop." + mainClass));
         return run(launch);
     }

@@ -1,7 +1,6 @@
 package io.reactivelock.consumers;
 
 import java.io.File;
-import java.lang.module.Configuration;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
 import java.lang.module.ModuleReference;
@@ -20,12 +19,11 @@ final class UserModule {
     private static final Pattern IMPORT = Pattern.compile("(?m)^import ([a-z0-9.]+)\\.[A-Z]");
 
     private final List<Path> libraries;
-    private final ModuleFinder modules;
     private final Set<String> required;
 
     UserModule(List<Path> libraries, String program) {
         this.libraries = libraries;
-        this.modules = ModuleFinder.of(modulePath().toArray(Path[]::new));
+        ModuleFinder modules = ModuleFinder.of(modulePath().toArray(Path[]::new));
         Set<String> imported =
                 IMPORT.matcher(program).results().map(found -> found.group(1)).collect(Collectors.toSet());
         this.required = descriptors(ModuleFinder.compose(ModuleFinder.ofSystem(), modules))
@@ -48,16 +46,6 @@ final class UserModule {
                 join(Stream.concat(Stream.of(classes), modulePath())),
                 "--class-path",
                 join(libraries.stream().filter(UserModule::isZooKeeper)));
-    }
-
-    /** Returns the modules on the module path that the JVM does not load, whose classes are therefore missing. */
-    List<String> unresolved() {
-        Configuration loaded = Configuration.empty().resolveAndBind(ModuleFinder.ofSystem(), modules, required);
-        return descriptors(modules)
-                .map(ModuleDescriptor::name)
-                .filter(module -> loaded.findModule(module).isEmpty())
-                .sorted()
-                .toList();
     }
 
     private Stream<Path> modulePath() {

@@ -2,11 +2,7 @@ package io.reactivelock.modules;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.testservers.PostgresServer;
-import io.reactivelock.testservers.RedisServer;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.lang.module.ModuleDescriptor;
 import java.lang.module.ModuleFinder;
 import java.lang.module.ModuleReference;
@@ -16,19 +12,14 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
 import java.util.jar.Attributes;
 import java.util.jar.JarFile;
 import java.util.regex.Pattern;
-import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
-/** Compiles and runs {@code src/test/module} on the packed jars, with only a module path. */
 @DisplayName("The published jars")
 class ModulesTest {
-    private static final Path MODULES = Path.of(System.getProperty("modules"));
     private static final Path BOM = Path.of("../../packaging/bom/pom.xml");
 
     @Test
@@ -71,52 +62,6 @@ class ModulesTest {
             }
         }
         assertThat(shared).isEmpty();
-    }
-
-    @Test
-    @DisplayName("work in a user's named module")
-    void workInANamedModule(@TempDir Path out) throws IOException, InterruptedException {
-        StringWriter errors = new StringWriter();
-        PrintWriter writer = new PrintWriter(errors, true);
-        int compiled = ToolProvider.findFirst("javac")
-                .orElseThrow()
-                .run(
-                        writer,
-                        writer,
-                        "--module-path",
-                        MODULES.toString(),
-                        "-Xlint:all,-requires-automatic",
-                        "-d",
-                        out.toString(),
-                        "src/test/module/module-info.java",
-                        "src/test/module/user/User.java");
-        assertThat(compiled).as(errors.toString()).isZero();
-
-        RedisServer redis = RedisServer.shared();
-        PostgresServer postgres = PostgresServer.shared();
-        Path java = Path.of(System.getProperty("java.home"), "bin", "java");
-        Path log = out.resolve("log");
-        Process user = new ProcessBuilder(
-                        java.toString(),
-                        "--module-path",
-                        MODULES + System.getProperty("path.separator") + out,
-                        "--module",
-                        "user/user.User",
-                        redis.uri(),
-                        postgres.host(),
-                        String.valueOf(postgres.port()),
-                        postgres.database(),
-                        postgres.username(),
-                        postgres.password())
-                .redirectErrorStream(true)
-                .redirectOutput(log.toFile())
-                .start();
-        boolean ended = user.waitFor(8, TimeUnit.MINUTES);
-        user.destroyForcibly();
-
-        assertThat(Files.readString(log)).contains("r2dbc", "mutiny ", "vertx 1");
-        assertThat(ended).isTrue();
-        assertThat(user.exitValue()).isZero();
     }
 
     private static List<String> listed() throws IOException {

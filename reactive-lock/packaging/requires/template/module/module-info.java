@@ -1,7 +1,0 @@
-/** ${project.description}. */
-module ${module.name} {
-    ${requires}
-
-    provides java.net.ContentHandlerFactory with
-            ${module.name}.internal.Anchor;
-}
