@@ -1,5 +1,5 @@
 <dependency>
   <groupId>org.postgresql</groupId>
   <artifactId>postgresql</artifactId>
-  <version>42.7.14</version>
+  <version>42.7.15</version>
 </dependency>

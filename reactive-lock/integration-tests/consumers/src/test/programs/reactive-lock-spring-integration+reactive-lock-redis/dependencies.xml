@@ -1,5 +1,5 @@
 <dependency>
   <groupId>org.springframework.integration</groupId>
   <artifactId>spring-integration-core</artifactId>
-  <version>7.1.2</version>
+  <version>7.2.1</version>
 </dependency>

@@ -22,8 +22,8 @@ class ShedLockSwitchTest {
     private static final String[] OWN = {
         "org.springframework.boot:spring-boot-starter-jdbc",
         "org.postgresql:postgresql",
-        "net.javacrumbs.shedlock:shedlock-spring:7.10.1",
-        "net.javacrumbs.shedlock:shedlock-provider-jdbc-template:7.10.1"
+        "net.javacrumbs.shedlock:shedlock-spring:7.12.0",
+        "net.javacrumbs.shedlock:shedlock-provider-jdbc-template:7.12.0"
     };
 
     @BeforeAll
