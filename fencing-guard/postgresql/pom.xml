@@ -13,6 +13,7 @@
 
   <properties>
     <module.name>io.reactivelock.fencing.postgresql</module.name>
+    <empty-javadoc.phase>package</empty-javadoc.phase>
     <sql.package>postgresql</sql.package>
   </properties>
 

@@ -40,7 +40,7 @@ BEGIN
 END
 $guard$;
 
--- Serialises enforce, lift and fence_rows for one table, with an advisory lock and a bounded wait.
+-- Serialises enforce and lift for one table, with an advisory lock and a bounded wait.
 CREATE OR REPLACE FUNCTION guard_schema.fencing_guard_lock_table(p_table regclass, p_lock_timeout integer) RETURNS void
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $guard$
 BEGIN

@@ -14,7 +14,6 @@ import io.reactivelock.*;
 import io.reactivelock.dynamodb.DynamoLockBackend;
 import io.reactivelock.etcd.EtcdLockBackend;
 import io.reactivelock.fencing.*;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.tools.*;
 import io.reactivelock.hazelcast.HazelcastLockBackend;

@@ -14,7 +14,6 @@ import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.fence.Update;
 import io.reactivelock.fencing.internal.once.SqlOnce;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.GuardDatabase;
 import io.reactivelock.fencing.r2dbc.GuardSession;
 import io.reactivelock.fencing.r2dbc.GuardSubject;
@@ -39,7 +38,7 @@ import reactor.core.publisher.Mono;
 
 /**
  * The guard over JDBC. The scenarios do not block, so they call the protocol on this driver's sessions. That includes
- * updates, row fences and operations, for which the public class has no method.
+ * updates and operations, for which the public class has no method.
  */
 final class JdbcSubject implements GuardSubject {
     /** Completes when the current thread's statement has passed the guard, and has reached the driver. */
@@ -159,26 +158,9 @@ final class JdbcSubject implements GuardSubject {
 
     @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters) {
-        return run(protocol.update(resource, token, database.sql(sql)), parameters);
-    }
-
-    @Override
-    public Mono<Long> update(RowFence rows, String key, FencingToken token, String sql, Object... parameters) {
-        return run(protocol.update(rows, key, token, database.sql(sql)), parameters);
-    }
-
-    private static Mono<Long> run(Update update, Object... parameters) {
-        return update.run().apply(new Update.Values(List.of(parameters), true));
-    }
-
-    @Override
-    public Mono<Void> fenceRows(RowFence rows) {
-        return protocol.fenceRows(rows);
-    }
-
-    @Override
-    public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
-        return protocol.advance(rows, key, token);
+        return protocol.update(resource, token, database.sql(sql))
+                .run()
+                .apply(new Update.Values(List.of(parameters), true));
     }
 
     @Override

@@ -48,12 +48,11 @@ class PackagesTest {
     }
 
     @Test
-    void mySqlImportsNothingOfPostgresExceptRowFence() throws IOException {
+    void mySqlImportsNothingOfPostgres() throws IOException {
         for (Path file : sources(ROOT.resolve("mysql"))) {
             assertThat(Files.readAllLines(file))
-                    .filteredOn(line -> line.startsWith("import ") && line.contains(".postgresql."))
                     .as("the imports of %s", file)
-                    .allMatch("import io.reactivelock.fencing.postgresql.RowFence;"::equals);
+                    .noneMatch(line -> line.startsWith("import ") && line.contains(".postgresql."));
         }
     }
 

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardException.Kind;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.Map;
@@ -101,19 +100,6 @@ public abstract class ForeignTransactionContract<D extends GuardDatabase> extend
         assertThat(after(begin, single.fenceOff(resource, 40))).isTrue();
 
         assertThat(database.highest(resource)).isEqualTo(40);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    void aRowFenceReplacesAConnectionWithAnOpenTransaction(Begin begin) { // E5
-        String table = table();
-        RowFence rows = RowFence.of(table, "id", "");
-
-        after(begin, single.fenceRows(rows));
-        after(begin, single.advance(rows, resource, first));
-        after(begin, single.update(rows, resource, first, "UPDATE " + table + " SET amount = 1"));
-
-        assertThat(database.number("SELECT fence + amount FROM " + table)).isEqualTo(34);
     }
 
     @Test

@@ -4,7 +4,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.RowFence;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.Function;
@@ -48,12 +47,6 @@ public interface GuardSubject {
     }
 
     Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters);
-
-    Mono<Void> fenceRows(RowFence rows);
-
-    Mono<Void> advance(RowFence rows, String key, FencingToken token);
-
-    Mono<Long> update(RowFence rows, String key, FencingToken token, String sql, Object... parameters);
 
     /** Acquires the lock, advances the fence, and runs the work with the lease's token. */
     <T> Mono<T> withLock(LockClient locks, LockRequest request, Function<FencingToken, Mono<T>> work);

@@ -139,14 +139,6 @@ public abstract class MySqlGuardContract {
     }
 
     @Nested
-    @Tag("nightly")
-    class FencesInRows extends RowFenceContract.OnMySql {
-        FencesInRows() {
-            super(pair());
-        }
-    }
-
-    @Nested
     class EnforcedTables extends EnforceContract.OnMySql {
         EnforcedTables() {
             super(pair());

@@ -121,14 +121,6 @@ public abstract class PostgresGuardContract {
     }
 
     @Nested
-    @Tag("nightly")
-    class FencesInRows extends RowFenceContract.OnPostgres {
-        FencesInRows() {
-            super(hostile);
-        }
-    }
-
-    @Nested
     class EnforcedTables extends EnforceContract.OnPostgres {
         EnforcedTables() {
             super(hostile);

@@ -14,7 +14,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.tools.Once;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
@@ -117,21 +116,6 @@ public record R2dbcSubject(
     @Override
     public Mono<Long> update(String resource, FencingToken token, String sql, Object... parameters) {
         return guard.update(resource, token, database.sql(sql), statement -> bind(statement, parameters));
-    }
-
-    @Override
-    public Mono<Void> fenceRows(RowFence rows) {
-        return guard.fenceRows(rows);
-    }
-
-    @Override
-    public Mono<Void> advance(RowFence rows, String key, FencingToken token) {
-        return guard.advance(rows, key, token);
-    }
-
-    @Override
-    public Mono<Long> update(RowFence rows, String key, FencingToken token, String sql, Object... parameters) {
-        return guard.update(rows, key, token, database.sql(sql), statement -> bind(statement, parameters));
     }
 
     @Override

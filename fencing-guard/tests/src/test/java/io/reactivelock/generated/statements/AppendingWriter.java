@@ -2,7 +2,7 @@ package io.reactivelock.generated.statements;
 
 import io.reactivelock.FencingToken;
 
-/** The control: a guard without a scanner, which appends its condition to the text. */
+/** The control: a guard without a scanner, which removes semicolons even from literals, and appends its condition. */
 record AppendingWriter(Writer session) implements Writer {
     @Override
     public void prepare(FencingToken token) {
@@ -17,16 +17,11 @@ record AppendingWriter(Writer session) implements Writer {
     @Override
     public long update(FencingToken token, Sql sql) {
         boolean isCurrent = !token.equals(Fuzzer.STALE);
-        long rows = unguarded(new Sql(sql.text() + " AND " + isCurrent, sql.values()));
+        long rows = unguarded(new Sql(sql.text().replace(";", "") + " AND " + isCurrent, sql.values()));
         if (rows == 0 && !isCurrent) {
             throw new IllegalStateException("the token is stale");
         }
         return rows;
-    }
-
-    @Override
-    public long updateRows(FencingToken token, Sql sql) {
-        return update(token, sql);
     }
 
     @Override

@@ -8,7 +8,6 @@ import io.reactivelock.generated.Server;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
-import java.util.function.ToLongFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,25 +71,22 @@ final class Fuzzer implements AutoCloseable {
     Trial run(long seed) {
         SplittableRandom random = new SplittableRandom(seed);
         int session = random.nextInt(writers.size());
-        boolean rowFence = random.nextInt(4) == 0;
         Sql sql = grammar.generate(random);
-        String subject = "  " + settings.get(session) + (rowFence ? ", row fence" : "") + "\n  " + sql;
+        String subject = "  " + settings.get(session) + "\n  " + sql;
         try {
-            return compare(seed, subject, session, rowFence, sql);
+            return compare(seed, subject, session, sql);
         } catch (Patience.Exhausted e) {
             throw new AssertionError("seed " + seed + " has no reply\n" + subject, e);
         }
     }
 
-    private Trial compare(long seed, String subject, int session, boolean rowFence, Sql sql) {
+    private Trial compare(long seed, String subject, int session, Sql sql) {
         Writer writer = writers.get(session);
-        ToLongFunction<FencingToken> update =
-                token -> rowFence ? writer.updateRows(token, sql) : writer.update(token, sql);
-        Effect stale = effectOf(() -> update.applyAsLong(STALE));
+        Effect stale = effectOf(() -> writer.update(STALE, sql));
         if (stale.error() == null || wrote(stale)) {
             return new Trial(seed, Verdict.STALE_ACCEPTED, subject + "\n  stale: " + stale);
         }
-        Effect guarded = effectOf(() -> update.applyAsLong(CURRENT));
+        Effect guarded = effectOf(() -> writer.update(CURRENT, sql));
         if (guarded.error() instanceof IllegalArgumentException && !wrote(guarded)) {
             return new Trial(seed, Verdict.REJECTED, subject);
         }
@@ -98,9 +94,8 @@ final class Fuzzer implements AutoCloseable {
         if (guarded.error() == null && isRefusalOfDriver(unguarded.error())) {
             unguarded = effectOf(() -> verbatim.get(session).unguarded(sql));
         }
-        Effect expected = rowFence ? onFencedKey(unguarded) : unguarded;
         return new Trial(
-                seed, judge(guarded, expected), subject + "\n  guarded: " + guarded + "\n  expected: " + expected);
+                seed, judge(guarded, unguarded), subject + "\n  guarded: " + guarded + "\n  expected: " + unguarded);
     }
 
     /** r2dbc-postgresql misreads some comments that the server and the guard understand. The server decides then. */
@@ -118,17 +113,6 @@ final class Fuzzer implements AutoCloseable {
         return wrote(guarded) ? Verdict.WRITTEN : Verdict.NO_ROWS;
     }
 
-    /** Returns the part of an effect that a row fence permits. */
-    private Effect onFencedKey(Effect effect) {
-        List<String> rows = Stream.concat(
-                        effect.rows().stream().filter(Tables::hasFencedKey),
-                        initial.stream().filter(row -> !Tables.hasFencedKey(row)))
-                .sorted()
-                .toList();
-        return new Effect(
-                rows, initial.stream().filter(row -> !rows.contains(row)).count(), effect.error());
-    }
-
     private Effect effectOf(LongSupplier write) {
         long count = 0;
         RuntimeException error = null;
@@ -140,8 +124,7 @@ final class Fuzzer implements AutoCloseable {
             error = e;
         }
         Effect effect = new Effect(tables.rows(), count, error);
-        // REPLACE can write the same values, but drops the row's fence
-        if (wrote(effect) || count > 0) {
+        if (wrote(effect)) {
             tables.restore();
         }
         return effect;

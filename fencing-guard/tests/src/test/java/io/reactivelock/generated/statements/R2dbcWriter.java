@@ -22,12 +22,7 @@ final class R2dbcWriter implements Writer {
 
     @Override
     public void prepare(FencingToken token) {
-        await(
-                "the schema",
-                guard.createSchema()
-                        .then(guard.fenceRows(ROWS))
-                        .then(guard.advance(RESOURCE, token))
-                        .then(guard.advance(ROWS, KEY, token)));
+        await("the schema", guard.createSchema().then(guard.advance(RESOURCE, token)));
     }
 
     @Override
@@ -44,11 +39,6 @@ final class R2dbcWriter implements Writer {
     @Override
     public long update(FencingToken token, Sql sql) {
         return await("the update", guard.update(RESOURCE, token, sql.text(), statement -> bind(statement, sql)));
-    }
-
-    @Override
-    public long updateRows(FencingToken token, Sql sql) {
-        return await("the update", guard.update(ROWS, KEY, token, sql.text(), statement -> bind(statement, sql)));
     }
 
     private static Statement bind(Statement statement, Sql sql) {

@@ -3,7 +3,7 @@ package io.reactivelock.generated.statements;
 import io.reactivelock.generated.Database;
 import java.util.List;
 
-/** The tables that statements write. Three items have the fenced key, and the last item has another key. */
+/** The tables that statements write. */
 final class Tables {
     private final Database database;
     private final String read;
@@ -23,11 +23,7 @@ final class Tables {
                 "INSERT INTO other VALUES (1, 'a'), (2, 'b')");
     }
 
-    static boolean hasFencedKey(String row) {
-        return row.matches("(?s)item\\|[123]\\|.*");
-    }
-
-    /** Saves the current rows, with their fences, for {@link #restore}. */
+    /** Saves the current rows for {@link #restore}. */
     void save() {
         database.execute(
                 "CREATE TABLE saved_item AS SELECT * FROM item", "CREATE TABLE saved_other AS SELECT * FROM other");

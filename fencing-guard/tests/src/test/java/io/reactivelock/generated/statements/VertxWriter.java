@@ -19,12 +19,7 @@ final class VertxWriter implements Writer {
 
     @Override
     public void prepare(FencingToken token) {
-        await(
-                "the schema",
-                guard.createSchema()
-                        .compose(done -> guard.fenceRows(ROWS))
-                        .compose(done -> guard.advance(RESOURCE, token))
-                        .compose(done -> guard.advance(ROWS, KEY, token)));
+        await("the schema", guard.createSchema().compose(done -> guard.advance(RESOURCE, token)));
     }
 
     @Override
@@ -36,11 +31,6 @@ final class VertxWriter implements Writer {
     @Override
     public long update(FencingToken token, Sql sql) {
         return await("the update", guard.update(RESOURCE, token, sql.text(), Tuple.from(sql.values())));
-    }
-
-    @Override
-    public long updateRows(FencingToken token, Sql sql) {
-        return await("the update", guard.update(ROWS, KEY, token, sql.text(), Tuple.from(sql.values())));
     }
 
     @Override

@@ -332,7 +332,7 @@ class HouseRulesTest {
                 .check(classes);
     }
 
-    /** Checks a package of the protocol. Both dialects accept RowFence, which is in "postgresql". */
+    /** Checks a package of the protocol. */
     private static void protocolNeedsOnly(String own, String... further) {
         Stream<String> shared = Stream.of(
                 own,
@@ -342,7 +342,6 @@ class HouseRulesTest {
                 "io.reactivelock.fencing.internal.dialects",
                 "io.reactivelock.fencing.internal.locking",
                 "io.reactivelock.fencing.internal.turns",
-                "io.reactivelock.fencing.postgresql",
                 "io.reactivelock.sql.internal..",
                 "reactor..",
                 "org.reactivestreams..");

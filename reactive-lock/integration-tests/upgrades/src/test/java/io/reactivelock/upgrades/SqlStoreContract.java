@@ -46,11 +46,7 @@ abstract class SqlStoreContract<A extends SqlApplication> extends StoreContract<
                 assertThat(Scenario.OPERATIONS)
                         .map(operation -> today.remember(operation, "second"))
                         .containsOnly("first");
-            case "row-fences" -> {
-                ScenarioChecks.assertStale(
-                        today.guard().advance(SqlApplication.ACCOUNTS, "ada", Scenario.FLOOR), Scenario.TOKEN);
-                await(today.guard().advance(SqlApplication.ACCOUNTS, "ada", Scenario.FENCE));
-            }
+            case "row-fences" -> checkFormerRowFence(today.guard());
             case "responses" -> checkResponses(today);
             case "canonical-responses" -> checkCanonicalResponse(today);
             case "credentials" -> checkCredentials(today);
@@ -71,6 +67,28 @@ abstract class SqlStoreContract<A extends SqlApplication> extends StoreContract<
                 .isInstanceOfSatisfying(
                         SQLException.class,
                         refusal -> assertThat(refusal.getSQLState()).startsWith("FG"));
+    }
+
+    /** A row with the two columns of a former row fence is written under the fence table, and keeps their values. */
+    private void checkFormerRowFence(R2dbcFencingGuard guard) throws Exception {
+        String stored = account();
+        assertThat(stored).contains("ada", "fence_holder", String.valueOf(Scenario.TOKEN));
+        FencingToken next = new FencingToken(Scenario.TOKEN + 1, Scenario.HOLDER);
+        Function<FencingToken, Mono<Long>> rename =
+                token -> guard.update("account:ada", token, "UPDATE account SET name = 'eve'", statement -> statement);
+
+        await(guard.advance("account:ada", next));
+        ScenarioChecks.assertStale(rename.apply(Scenario.FENCE), next.value());
+        assertThat(await(rename.apply(next))).isOne();
+
+        assertThat(account()).isEqualTo(stored.replaceFirst("ada", "eve"));
+    }
+
+    private String account() throws Exception {
+        return rows().stream()
+                .filter(row -> row.getFirst().equals("account"))
+                .toList()
+                .toString();
     }
 
     private static void checkResponses(SqlApplication today) {

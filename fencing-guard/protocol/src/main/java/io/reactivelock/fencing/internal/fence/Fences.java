@@ -6,7 +6,6 @@ import io.reactivelock.fencing.internal.call.GuardTransaction;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.call.SessionState;
 import io.reactivelock.fencing.internal.session.FenceCall;
-import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -44,9 +43,6 @@ public interface Fences {
     /** Returns the SQL that deletes old fences. */
     CleanupSql cleanupSql();
 
-    /** Adds the columns with which each row of a table carries its own fence. */
-    Mono<Void> fenceRows(RowFence rows);
-
     /**
      * The request that advances some fences by itself.
      *
@@ -73,8 +69,6 @@ public interface Fences {
     default Mono<Void> repeatAdvance(MonitoredSession<?> session, String resource, FencingToken token) {
         return advance(new TreeMap<>(Map.of(resource, token))).send().apply(session, (name, advanced) -> {});
     }
-
-    Mono<Void> advance(RowFence rows, String key, FencingToken token);
 
     /**
      * If the error is a lock or statement timeout, starts to terminate an earlier holder's session that is stuck in the
@@ -132,6 +126,4 @@ public interface Fences {
 
     /** Combines a user's statement with the check of its token. */
     Update update(String resource, FencingToken token, String sql);
-
-    Update update(RowFence rows, String key, FencingToken token, String sql);
 }

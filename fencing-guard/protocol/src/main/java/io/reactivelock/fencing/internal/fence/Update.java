@@ -4,7 +4,6 @@ import io.reactivelock.fencing.internal.call.MonitoredSession;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
@@ -18,7 +17,7 @@ import reactor.core.publisher.Mono;
  * @param parameters the number of the user's parameters, or {@link #UNCOUNTED}
  * @param isNumbered whether the parameters have the names $1, $2 and so on
  * @param run emits the number of rows written
- * @param inTransaction does the same in a guarded transaction, which has checked the token unless it has a row fence
+ * @param inTransaction does the same in a guarded transaction, which has checked the token
  */
 public record Update(
         String description,
@@ -28,11 +27,6 @@ public record Update(
         BiFunction<MonitoredSession<?>, Values, Mono<Long>> inTransaction) {
     /** The parameter count of a statement that runs unchanged. The driver and the server check its parameters. */
     public static final int UNCOUNTED = -1;
-
-    /** Returns a copy that applies an operator to each execution. */
-    public Update then(UnaryOperator<Mono<Long>> step) {
-        return withRun(run.andThen(step));
-    }
 
     public Update withRun(Function<Values, Mono<Long>> other) {
         return new Update(description, parameters, isNumbered, other, inTransaction);

@@ -8,8 +8,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The parsed name of a user's table, as passed to {@code enforce}, {@code lift} or a row fence. It quotes the name for
- * SQL, and builds catalogue queries for it. Immutable.
+ * The parsed name of a user's table, as passed to {@code enforce} or {@code lift}. It quotes the name for SQL, and
+ * builds catalogue queries for it. Immutable.
  *
  * @param database the unquoted database, or empty for that of the session
  * @param name the unquoted table

@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal.mysql;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.internal.call.CallRunner;
 import io.reactivelock.fencing.internal.call.GuardTransaction;
-import io.reactivelock.fencing.internal.call.Isolation;
 import io.reactivelock.fencing.internal.call.MonitoredSession;
 import io.reactivelock.fencing.internal.fence.Update;
 import io.reactivelock.fencing.internal.session.FenceCall;
@@ -16,9 +15,8 @@ import java.util.function.Supplier;
 import reactor.core.publisher.Mono;
 
 /**
- * Runs the guard's {@code update}, a user's single write under a token check, and advances row fences.
- * {@link MySqlFences} calls it. Each subscription borrows a connection, and borrows again if it falls back to a
- * transaction. Thread-safe.
+ * Runs the guard's {@code update}, a user's single write under a token check. {@link MySqlFences} calls it. Each
+ * subscription borrows a connection, and borrows again if it falls back to a transaction. Thread-safe.
  */
 final class MySqlUpdateRunner {
     private final CallRunner<?> runner;
@@ -73,44 +71,6 @@ final class MySqlUpdateRunner {
                             .flatMap(rows -> rows > 0 ? Mono.just(rows) : inTransaction);
                 },
                 unchanged);
-    }
-
-    /**
-     * Returns an update under a row fence. A stale token and a condition without a match both write no row, so a second
-     * statement tells them apart.
-     */
-    Update update(MySqlRowFence rows, String sql) {
-        MySqlWrite write = parse(sql);
-        FenceCall call = rows.update(write);
-        BiFunction<MonitoredSession<?>, Update.Values, Mono<Long>> send =
-                (session, values) -> count(session, Sql.of(call, values.list()))
-                        .flatMap(written -> written > 0
-                                ? Mono.just(written)
-                                : verify(session, rows, false).thenReturn(0L));
-        return new Update(
-                call.what(),
-                write.parameters(),
-                false,
-                values -> runner.executeUserSql(call.what(), session -> send.apply(session, values)),
-                send.andThen(written -> written.onErrorMap(e -> runner.explain(call.what(), e))));
-    }
-
-    /** Advances the rows of a key, and rolls back unless it has rows and all then have this token and holder. */
-    Mono<Void> advance(MySqlRowFence rows) {
-        return runner.run(
-                runner.dialect().unfenced(rows.description(), Isolation.READ_COMMITTED),
-                transaction -> transaction
-                        .monitored()
-                        .send(rows.advance())
-                        .onErrorMap(e -> errors.translateGuardError(rows.description(), Stage.OPEN, e))
-                        .then(verify(transaction.monitored(), rows, true)));
-    }
-
-    private Mono<Void> verify(MonitoredSession<?> session, MySqlRowFence rows, boolean needsRows) {
-        return session.row(rows.state())
-                .onErrorMap(e -> errors.translateGuardError(rows.description(), Stage.OPEN, e))
-                .doOnNext(state -> rows.verify(state.text(), needsRows))
-                .then();
     }
 
     /**

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>The meaning of backslashes, comments and named parameters depends on the server, its {@code sql_mode} and the
  * driver. This class does not guess. It only adds a condition to a <em>plain</em> statement: an UPDATE or DELETE of one
  * table that has none of these, and no other doubtful syntax, such as IGNORE. All other statements must run unchanged,
- * in a guarded transaction; a row fence rejects them. Immutable.
+ * in a guarded transaction. Immutable.
  */
 final class MySqlWrite {
     private static final Pattern START = Pattern.compile(
@@ -68,7 +68,7 @@ final class MySqlWrite {
         this.parameters = parametersBefore(tokens.size());
         this.parametersBeforeCondition = parametersBefore(tail);
         this.isPlain = writesOneTable() && find(QUERY) == tokens.size() && (where == tokens.size() || where < tail - 1);
-        this.fenced = isPlain ? where(IS_CURRENT) : null;
+        this.fenced = isPlain ? withCheck() : null;
     }
 
     /**
@@ -115,7 +115,7 @@ final class MySqlWrite {
         return parameters;
     }
 
-    /** Returns how many of the user's parameters precede those of the condition that {@link #where(String)} adds. */
+    /** Returns how many of the user's parameters precede those of the token check. */
     int parametersBeforeCondition() {
         return parametersBeforeCondition;
     }
@@ -125,20 +125,15 @@ final class MySqlWrite {
         return Objects.requireNonNull(fenced, "the statement is not plain");
     }
 
-    /** Returns the statement with one more condition after the user's own, or throws if it is not plain. */
-    String where(String condition) {
-        if (!isPlain) {
-            throw rejected(
-                    "must be an UPDATE or DELETE of one table, without IGNORE, comments, backslashes or named parameters",
-                    sql);
-        }
+    /** Adds the token check after the user's own condition. */
+    private String withCheck() {
         int end = tokens.get(tail - 1).end();
         String rest = sql.substring(end, tokens.getLast().end());
         if (where == tokens.size()) {
-            return sql.substring(0, end) + " WHERE " + condition + " " + rest;
+            return sql.substring(0, end) + " WHERE " + IS_CURRENT + " " + rest;
         }
         int start = tokens.get(where).end();
-        return sql.substring(0, start) + " (" + sql.substring(start, end) + ") AND " + condition + " " + rest;
+        return sql.substring(0, start) + " (" + sql.substring(start, end) + ") AND " + IS_CURRENT + " " + rest;
     }
 
     private boolean writesOneTable() {

@@ -3,7 +3,6 @@ package io.reactivelock.fencing.internal.postgresql;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.internal.fence.FenceLimits;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.postgresql.internal.PostgresNames;
 import java.util.Objects;
 
@@ -29,12 +28,5 @@ final class FenceArguments {
             throw new IllegalArgumentException(
                     "token must be at most " + FenceLimits.MAX_TOKEN + ", but was " + token.value());
         }
-    }
-
-    /** Returns the lock name of a key, and rejects a token of another lock. */
-    static String resource(RowFence rows, String key, FencingToken token) {
-        String resource = rows.prefix() + Objects.requireNonNull(key, "key");
-        require(resource, token);
-        return resource;
     }
 }

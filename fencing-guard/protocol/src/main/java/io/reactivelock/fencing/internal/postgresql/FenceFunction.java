@@ -9,20 +9,17 @@ import java.util.stream.IntStream;
 enum FenceFunction {
     ADVANCE(Routine.PROCEDURE, "text", "int8", "text", "int4", "bool"),
     ADVANCE_PREPARED("text", "int8", "text", "int4", "bool"),
-    ADVANCE_ROWS("regclass", "text", "text", "text", "int8", "text", "int4"),
 
     CHECK("text", "int8", "text", "int4", "int4"),
     CHECK_ALL("text[]", "int8[]", "text[]", "int4", "int4"),
     CHECK_ONCE("text", "int8", "text", "text", "int4", "int4"),
     CONFIRM("text", "int8", "text"),
-    CONFIRM_ROWS("regclass", "text", "text", "text", "int8", "text"),
     END_STUCK("text", "int8"),
     ENFORCE_3(Routine.SHARED, "regclass", "text", "int4"),
     ENTER(Routine.PROCEDURE, "text", "int8", "text"),
     ENTER_PREPARED("text", "int8", "text"),
     ENTER_SESSION("text", "int8", "text", "int4"),
     EXPLAIN_REFUSAL("text", "int8", "text"),
-    FENCE_ROWS("regclass", "int4"),
 
     FORGET(Routine.SHARED, "interval", "int4"),
     LEAVE_SESSION("text"),

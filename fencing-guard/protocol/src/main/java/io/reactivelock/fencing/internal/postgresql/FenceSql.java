@@ -3,9 +3,6 @@ package io.reactivelock.fencing.internal.postgresql;
 import static io.reactivelock.fencing.internal.postgresql.FenceFunction.limitLockWaits;
 import static io.reactivelock.fencing.internal.postgresql.FenceFunction.parameter;
 
-import io.reactivelock.fencing.FencingGuardException;
-import io.reactivelock.fencing.postgresql.RowFence;
-
 /** The SQL that the guard sends to PostgreSQL, independent of the driver. */
 final class FenceSql {
     /*
@@ -97,15 +94,6 @@ final class FenceSql {
     static final String ENFORCE = FenceFunction.ENFORCE_3.call();
 
     /** Parameters: table, lock timeout in milliseconds. */
-    static final String FENCE_ROWS = FenceFunction.FENCE_ROWS.call();
-
-    /** Parameters: table, column, key, resource, token, holder, lock timeout in milliseconds. */
-    static final String ADVANCE_ROWS = FenceFunction.ADVANCE_ROWS.call();
-
-    /** Follows a statement that wrote nothing. Parameters: table, column, key, resource, token, holder. */
-    static final String CONFIRM_ROWS = FenceFunction.CONFIRM_ROWS.call();
-
-    /** Parameters: table, lock timeout in milliseconds. */
     static final String LIFT = FenceFunction.LIFT_2.call();
 
     /**
@@ -147,38 +135,13 @@ final class FenceSql {
      * raises the error must stay outside them.
      */
     private static String inside(WriteStatement statement, long lockTimeoutMillis) {
-        return condition(
-                statement,
-                "coalesce(" + locked(statement.parameters(), lockTimeoutMillis) + ", "
-                        + FenceFunction.REFUSED.on(fence(statement.parameters())) + ")");
-    }
-
-    /**
-     * Restricts the user's statement to the rows of a key that have exactly this token and holder. A row must match in
-     * the statement's snapshot and, after waiting for its lock, in its latest version. The check reads no other row or
-     * table.
-     */
-    static String fencedRows(WriteStatement statement, RowFence rows) {
-        if (statement.condition() < 0) {
-            throw new IllegalArgumentException(
-                    "sql for a row fence must start with UPDATE or DELETE and use no cursor, but was: "
-                            + FencingGuardException.excerpt(statement.sql()));
-        }
-        int parameters = statement.parameters();
-        return condition(
-                statement,
-                "(" + quoted(rows.column()) + ")::pg_catalog.text OPERATOR(pg_catalog.=) "
-                        + parameter(parameters + 1, "text")
-                        + " AND fence OPERATOR(pg_catalog.=) " + parameter(parameters + 2, "int8")
-                        + " AND fence_holder OPERATOR(pg_catalog.=) " + parameter(parameters + 3, "text"));
-    }
-
-    private static String condition(WriteStatement statement, String fence) {
         String sql = statement.sql();
         String condition = sql.substring(statement.condition());
-        return (condition.isEmpty() ? sql + "\nWHERE " : sql.substring(0, statement.condition()) + " ")
-                + fence
-                + (condition.isEmpty() ? "" : " AND (" + condition + "\n)");
+        String check = "coalesce(" + locked(statement.parameters(), lockTimeoutMillis) + ", "
+                + FenceFunction.REFUSED.on(fence(statement.parameters())) + ")";
+        return condition.isEmpty()
+                ? sql + "\nWHERE " + check
+                : sql.substring(0, statement.condition()) + " " + check + " AND (" + condition + "\n)";
     }
 
     /**
@@ -197,10 +160,6 @@ final class FenceSql {
     private static String advance() {
         return FenceFunction.ADVANCE_PREPARED.on(
                 parameter(1, "text"), parameter(2, "int8"), parameter(3, "text"), parameter(4, "int4"), "true");
-    }
-
-    private static String quoted(String identifier) {
-        return '"' + identifier.replace("\"", "\"\"") + '"';
     }
 
     private static String next(int array, String type) {

@@ -8,15 +8,14 @@ import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.fence.OperationLimits;
 import io.reactivelock.fencing.internal.session.FenceCall;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.postgresql.internal.PostgresNames;
 import io.reactivelock.fencing.postgresql.internal.PostgresSchema;
+import io.reactivelock.shared.internal.TextCache;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * A factory of the calls that a driver sends for a PostgreSQL guard. Its methods send nothing, and throw immediately
@@ -32,15 +31,17 @@ public final class PostgresFence {
             0,
             List.of(new String[] {"fencing_guard", "fencing_guard_operation"}, FenceFunction.signatures()));
 
-    private final FencedStatements statements;
-    private final Map<RowFence, FencedStatements> ofRows = new ConcurrentHashMap<>();
+    private final TextCache<FencedStatement> statements;
     private final Integer lockTimeoutMillis;
     private final Integer idleTimeoutMillis;
 
     private PostgresFence(FencingGuardOptions options) {
         this.lockTimeoutMillis = (int) options.lockTimeout().toMillis();
         this.idleTimeoutMillis = (int) options.idleInTransactionTimeout().toMillis();
-        this.statements = new FencedStatements(write -> FenceSql.fenced(write, lockTimeoutMillis));
+        this.statements = new TextCache<>(sql -> {
+            WriteStatement write = WriteStatement.parse(sql);
+            return new FencedStatement(FenceSql.fenced(write, lockTimeoutMillis), write.parameters());
+        });
     }
 
     /**
@@ -274,77 +275,6 @@ public final class PostgresFence {
                 statement.text(),
                 statement.parameters(),
                 List.of(resource, token.value(), holder(token)));
-    }
-
-    /**
-     * Returns the call that adds the columns of a row fence to a table. Send it in auto-commit.
-     *
-     * @param rows the fence
-     * @return the call; its result is one row without a value
-     */
-    public FenceCall fenceRows(RowFence rows) {
-        return new FenceCall(
-                "fenceRows on table " + excerpt(rows.table()),
-                FenceSql.FENCE_ROWS,
-                0,
-                List.of(rows.table(), lockTimeoutMillis));
-    }
-
-    /**
-     * Returns the call of {@link #advance(String, FencingToken)} for a row fence.
-     *
-     * @param rows the fence
-     * @param key the key of the rows
-     * @param token the holder's fencing token
-     * @return the call; its result is one row without a value
-     */
-    public FenceCall advance(RowFence rows, String key, FencingToken token) {
-        String resource = FenceArguments.resource(rows, key, token);
-        return new FenceCall(
-                "advance of resource '" + excerpt(resource) + "' to token " + token.value(),
-                FenceSql.ADVANCE_ROWS,
-                0,
-                List.of(rows.table(), rows.column(), key, resource, token.value(), holder(token), lockTimeoutMillis));
-    }
-
-    /**
-     * Returns the call of {@link #update(String, FencingToken, String)} for a row fence.
-     *
-     * @param rows the fence
-     * @param key the key of the rows; the statement writes no other rows
-     * @param token the holder's fencing token
-     * @param sql one UPDATE or DELETE of the table, without RETURNING or WITH
-     * @return the call. Its update count is the number of rows written, and a count of 0 needs
-     *     {@link #confirm(RowFence, String, FencingToken)} to verify the token
-     */
-    public FenceCall update(RowFence rows, String key, FencingToken token, String sql) {
-        String resource = FenceArguments.resource(rows, key, token);
-        FencedStatement statement = ofRows.computeIfAbsent(
-                        rows, fence -> new FencedStatements(write -> FenceSql.fencedRows(write, fence)))
-                .of(sql);
-        return new FenceCall(
-                "update of resource '" + excerpt(resource) + "' with token " + token.value(),
-                statement.text(),
-                statement.parameters(),
-                List.of(key, token.value(), holder(token)));
-    }
-
-    /**
-     * Returns the call that verifies the token after an update wrote nothing. It succeeds if the token is current or
-     * the key has no rows. Send it in auto-commit.
-     *
-     * @param rows the fence
-     * @param key the key of the rows
-     * @param token the holder's fencing token
-     * @return the call; its result is one row without a value
-     */
-    FenceCall confirm(RowFence rows, String key, FencingToken token) {
-        String resource = FenceArguments.resource(rows, key, token);
-        return new FenceCall(
-                "update of resource '" + excerpt(resource) + "' with token " + token.value(),
-                FenceSql.CONFIRM_ROWS,
-                0,
-                List.of(rows.table(), rows.column(), key, resource, token.value(), holder(token)));
     }
 
     /**

@@ -10,8 +10,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MySqlWriteTest {
     @Test
     void findsAConditionThatStartsWithAVariable() {
-        assertThat(MySqlWrite.parse("DELETE FROM t WHERE@limit OR @@port").where("fence"))
-                .isEqualTo("DELETE FROM t WHERE (@limit OR @@port) AND fence ");
+        assertThat(MySqlWrite.parse("DELETE FROM t WHERE@limit OR @@port").fenced())
+                .startsWith("DELETE FROM t WHERE (@limit OR @@port) AND (SELECT token=?");
     }
 
     @ParameterizedTest

@@ -7,7 +7,6 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.fence.FenceLimits;
-import io.reactivelock.fencing.postgresql.RowFence;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -31,11 +30,8 @@ class FenceArgumentsTest {
                 () -> FENCE.enforce(LONG, "sku"),
                 () -> FENCE.enforce("stock", LONG),
                 () -> FENCE.lift(LONG),
-                () -> RowFence.of(LONG, "sku", ""),
-                () -> RowFence.of("stock", LONG, ""),
-                () -> FENCE.update(RowFence.of("stock", "sku", LONG), "1", TOKEN, "DELETE FROM stock"),
-                () -> FENCE.update(
-                        RowFence.of("stock", "sku", ""), "1", TOKEN, "INSERT INTO stock VALUES ('" + LONG + "')"));
+                () -> FENCE.update(LONG, TOKEN, "DELETE FROM stock"),
+                () -> FENCE.update("a", TOKEN, "SELECT '" + LONG + "'"));
     }
 
     @ParameterizedTest

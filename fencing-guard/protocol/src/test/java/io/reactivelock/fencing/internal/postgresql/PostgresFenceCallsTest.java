@@ -8,7 +8,6 @@ import io.reactivelock.Holder;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.fence.FenceLimits;
 import io.reactivelock.fencing.internal.session.FenceCall;
-import io.reactivelock.fencing.postgresql.RowFence;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +23,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Tests the calls that drivers get. The R2DBC guard's tests run their SQL on a server. */
 class PostgresFenceCallsTest {
     private static final FencingToken TOKEN = new FencingToken(7, new Holder(1, 2));
-    private static final RowFence ROWS = RowFence.of("account", "id", "account:");
     private static final String UPDATE = "UPDATE account SET balance = $1 WHERE id = $2";
     private static final Pattern PLACEHOLDER = Pattern.compile("\\$(\\d+)");
 
@@ -47,11 +45,7 @@ class PostgresFenceCallsTest {
                 fence -> PostgresFence.forget(Duration.ofSeconds(1), 100),
                 fence -> fence.update("a", TOKEN, UPDATE),
                 fence -> fence.update("a", TOKEN, "INSERT INTO account VALUES ($1)"),
-                fence -> fence.confirm("a", TOKEN),
-                fence -> fence.fenceRows(ROWS),
-                fence -> fence.advance(ROWS, "1", TOKEN),
-                fence -> fence.update(ROWS, "1", TOKEN, UPDATE),
-                fence -> fence.confirm(ROWS, "1", TOKEN));
+                fence -> fence.confirm("a", TOKEN));
     }
 
     @ParameterizedTest(name = "{index}")
@@ -81,10 +75,7 @@ class PostgresFenceCallsTest {
                 (fence, name) -> fence.once("a", name),
                 (fence, name) -> fence.write(name, TOKEN),
                 (fence, name) -> fence.update(name, TOKEN, UPDATE),
-                (fence, name) -> fence.confirm(name, TOKEN),
-                (fence, name) -> fence.advance(RowFence.of("account", "id", ""), name, TOKEN),
-                (fence, name) -> RowFence.of(name, "id", ""),
-                (fence, name) -> RowFence.of("account", name, ""));
+                (fence, name) -> fence.confirm(name, TOKEN));
     }
 
     @ParameterizedTest(name = "{index}")
@@ -116,11 +107,6 @@ class PostgresFenceCallsTest {
     }
 
     @Test
-    void rowBelongsToTheResourceWithItsPrefix() {
-        assertThat(fence.advance(ROWS, "1", TOKEN).parameters()).startsWith("account", "id", "1", "account:1", 7L);
-    }
-
-    @Test
     void tokenOfAnotherLockIsRejected() { // E3
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> fence.check("a", new FencingToken(7, TOKEN.holder(), "b")));
@@ -138,34 +124,8 @@ class PostgresFenceCallsTest {
     }
 
     @Test
-    void rowFenceAddsAConditionOnTheQuotedColumn() { // E1
-        String sql = fence.update(RowFence.of("account", "a\"b", ""), "1", TOKEN, "DELETE FROM account")
-                .sql();
-
-        assertThat(sql).startsWith("DELETE FROM account\nWHERE (\"a\"\"b\")").endsWith("$3::pg_catalog.text");
-    }
-
-    @Test
-    void rowFenceRejectsAnInsert() {
-        assertThatIllegalArgumentException()
-                .isThrownBy(() -> fence.update(ROWS, "1", TOKEN, "INSERT INTO account VALUES (1)"));
-    }
-
-    @Test
-    void statementIsParsedOnceUnlessItIsVeryLong() {
-        FencedStatements statements = new FencedStatements(WriteStatement::sql);
-        String veryLong = UPDATE + " OR false".repeat(2_000);
-
-        assertThat(statements.of(UPDATE)).isSameAs(statements.of(UPDATE));
-        assertThat(statements.of(veryLong)).isNotSameAs(statements.of(veryLong));
-    }
-
-    @Test
-    void cacheKeepsAtMostAThousandStatements() { // G7
-        FencedStatements statements = new FencedStatements(WriteStatement::sql);
-        FencedStatement first = statements.of(UPDATE);
-        IntStream.range(0, 1_000).forEach(id -> statements.of("DELETE FROM account WHERE id = " + id));
-
-        assertThat(statements.of(UPDATE)).isNotSameAs(first).isSameAs(statements.of(UPDATE));
+    void statementIsRewrittenOnlyOnce() {
+        assertThat(fence.update("a", TOKEN, UPDATE).sql())
+                .isSameAs(fence.update("b", TOKEN, UPDATE).sql());
     }
 }

@@ -7,7 +7,6 @@ import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.postgresql.RowFence;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.tools.Once;
 import java.util.List;
@@ -18,8 +17,6 @@ import reactor.core.publisher.Mono;
  * the URI for Vert.x.
  */
 public abstract class SqlApplication implements GuardedApplication {
-    public static final RowFence ACCOUNTS = RowFence.of("account", "name", "account:");
-
     static final FencingGuardOptions OPTIONS = FencingGuardOptions.defaults()
             .replyTimeout(PATIENCE.multipliedBy(2))
             .lockTimeout(PATIENCE)
@@ -74,7 +71,5 @@ public abstract class SqlApplication implements GuardedApplication {
             remember(operation, "first");
         }
         Scenario.report("results");
-        await(guard.fenceRows(ACCOUNTS).then(guard.advance(ACCOUNTS, "ada", Scenario.FENCE)));
-        Scenario.report("row-fences");
     }
 }
