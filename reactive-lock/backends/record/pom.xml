@@ -36,6 +36,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-nop</artifactId>
       <scope>test</scope>
@@ -56,13 +62,14 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- shares the contract of a record store with the backends' tests -->
+            <!-- shares the contracts of a record store with the backends' tests -->
             <id>shared-by-tests</id>
             <goals>
               <goal>test-jar</goal>
             </goals>
             <configuration>
               <includes>
+                <include>io/reactivelock/record/RecordFaultContract*</include>
                 <include>io/reactivelock/record/RecordStoreContract*</include>
               </includes>
               <!-- other modules depend on this jar, so build an empty one even if tests are skipped -->

@@ -45,6 +45,9 @@ public abstract class SqlDirectoryContract {
     /** Returns the SQL literal of an expiry that is never reached. */
     protected abstract String endOfTime();
 
+    /** Gives "b" one holder of a permit, and "a" more holders than one step reads. Returns the number of the latter. */
+    protected abstract int exceedOneStep();
+
     @BeforeEach
     final void openBackends() {
         locks = backend();
@@ -176,6 +179,19 @@ public abstract class SqlDirectoryContract {
         assertFails(directory(locks).inspect("a"), Kind.PERMANENT, "never expires");
         assertThat(get(directory(locks).revoke("a", hold))).isFalse();
         assertThat(list(locks, null).locks()).extracting(ListedLock::name).containsExactly("b");
+    }
+
+    @Test
+    @DisplayName("O2: a step that ends within a name reports all its permits, and the next step starts after it")
+    void aStepNeverSplitsThePermitsOfOneName() {
+        int holds = exceedOneStep();
+
+        ListedPage step = list(permits, null);
+
+        assertThat(step.locks()).extracting(lock -> lock.holds().size()).containsExactly(holds);
+        assertThat(list(permits, step.next()).locks())
+                .extracting(ListedLock::name)
+                .containsExactly("b");
     }
 
     protected final AttemptResult enqueue(LockBackend backend, Holder holder) {

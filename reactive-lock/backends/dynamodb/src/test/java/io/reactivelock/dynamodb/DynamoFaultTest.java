@@ -10,22 +10,18 @@ import static io.reactivelock.dynamodb.DynamoFixture.TABLE;
 import static io.reactivelock.dynamodb.DynamoFixture.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
-import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.record.RecordFaultContract;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockStorm;
-import io.reactivelock.testservers.KilledClientContract;
 import io.reactivelock.testservers.OptionalServer;
 import io.reactivelock.testservers.OptionalServerExtension;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.net.URI;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -35,13 +31,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 
 /** Tests network faults on a client behind a proxy. */
 @Tag("nightly")
-class DynamoFaultTest implements KilledClientContract {
+class DynamoFaultTest implements RecordFaultContract {
     @RegisterExtension
     static final OptionalServerExtension DYNAMODB = new OptionalServerExtension(OptionalServer.DYNAMODB);
 
@@ -79,6 +73,11 @@ class DynamoFaultTest implements KilledClientContract {
     @Override
     public LockBackend backend() {
         return DynamoLockBackend.create(client, TABLE);
+    }
+
+    @Override
+    public Cancellations cancellations() {
+        return new Cancellations(100, 16, Duration.ofMillis(16), true);
     }
 
     @Override
@@ -124,27 +123,6 @@ class DynamoFaultTest implements KilledClientContract {
         }
     }
 
-    @ParameterizedTest
-    @EnumSource
-    @DisplayName("C3: after a lost reply, a release frees the lock once, returns true, and spares the next holder")
-    void releasesOnceAfterALostReply(Cut cut) {
-        String name = holder().toString();
-        Holder first = holder();
-        Holder successor = holder();
-        get(untilAnswered(backend.tryAcquire(command(name, first))));
-        proxy.swallowReplies();
-        Mono<Boolean> release = untilAnswered(backend.release(name, first)).cache();
-        release.subscribe();
-        get(Mono.defer(() -> direct.tryAcquire(command(name, successor)))
-                .filter(Granted.class::isInstance)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5))));
-        proxy.heal();
-        proxy.cut(cut);
-
-        assertThat(get(release)).isTrue();
-        assertThat(get(direct.release(name, successor))).isTrue();
-    }
-
     @Test
     @DisplayName("A4: a missing reply is an unknown outcome, and a missing table is a permanent failure")
     void classifiesAMissingReplyAndAMissingTable() {
@@ -154,21 +132,5 @@ class DynamoFaultTest implements KilledClientContract {
         proxy.cut(Cut.RESET);
         assertFails(
                 DynamoLockBackend.create(directClient, "no-table").tryAcquire(command("a", holder())), Kind.PERMANENT);
-    }
-
-    @Test
-    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")
-    void aCancelAtAnyMomentLeavesNoLock() {
-        String name = holder().toString();
-        List<Holder> holders = Stream.generate(Grants::holder).limit(100).toList();
-        Flux.fromIterable(holders)
-                .flatMap(
-                        holder -> backend.tryAcquire(command(name, holder))
-                                .onErrorComplete()
-                                .takeUntilOther(Mono.delay(Duration.ofNanos(holder.low() & 0xffffff)))
-                                .then(Mono.defer(() -> untilAnswered(backend.release(name, holder)))),
-                        16)
-                .blockLast(PATIENCE);
-        assertThat(token(get(direct.tryAcquire(command(name, holder()))))).isPositive();
     }
 }

@@ -2,7 +2,6 @@ package io.reactivelock.hazelcast;
 
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Grants.token;
-import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.hazelcast.HazelcastFixture.command;
 import static io.reactivelock.hazelcast.HazelcastFixture.name;
@@ -12,20 +11,18 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.record.LockRecord;
+import io.reactivelock.record.RecordFaultContract;
 import io.reactivelock.record.RecordLockBackend;
 import io.reactivelock.record.RecordStore;
-import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.Consistency;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.LockStorm;
 import io.reactivelock.testservers.HazelcastCluster;
-import io.reactivelock.testservers.KilledClientContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -34,12 +31,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Tests network faults on a client behind a proxy. */
 @Tag("nightly")
-class HazelcastFaultTest implements KilledClientContract {
+class HazelcastFaultTest implements RecordFaultContract {
     private static HazelcastCluster cluster;
     private static HazelcastLockBackend direct;
     private static HazelcastLockBackend backend;
@@ -73,6 +69,11 @@ class HazelcastFaultTest implements KilledClientContract {
     @Override
     public LockBackend backend() {
         return connect();
+    }
+
+    @Override
+    public Cancellations cancellations() {
+        return new Cancellations(300, 32, Duration.ofMillis(4), false);
     }
 
     @Override
@@ -124,42 +125,6 @@ class HazelcastFaultTest implements KilledClientContract {
         assertThat(get(acquire)).isEqualTo(1);
         assertThat(get(untilAnswered(backend.release(name, holder)))).isTrue();
         assertThat(token(get(direct.tryAcquire(command(name, holder()))))).isEqualTo(2);
-    }
-
-    @ParameterizedTest
-    @EnumSource
-    @DisplayName("C3: after a lost reply, a release frees the lock once, returns true, and spares the next holder")
-    void releasesOnceAfterALostReply(Cut cut) {
-        String name = name();
-        Holder first = holder();
-        Holder successor = holder();
-        get(untilAnswered(backend.tryAcquire(command(name, first))));
-        proxy.swallowReplies();
-        Mono<Boolean> release = untilAnswered(backend.release(name, first)).cache();
-        release.subscribe();
-        get(Mono.defer(() -> direct.tryAcquire(command(name, successor)))
-                .filter(Granted.class::isInstance)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5))));
-        proxy.heal();
-        proxy.cut(cut);
-
-        assertThat(get(release)).isTrue();
-        assertThat(get(direct.release(name, successor))).isTrue();
-    }
-
-    @Test
-    @DisplayName("A3, G2: attempts that are cancelled at any moment leave no lock once they are compensated")
-    void aCancelAtAnyMomentLeavesNoLock() {
-        String name = name();
-        List<Holder> holders = Stream.generate(Grants::holder).limit(300).toList();
-        Flux.fromIterable(holders)
-                .flatMap(
-                        holder -> backend.tryAcquire(command(name, holder))
-                                .takeUntilOther(Mono.delay(Duration.ofNanos(holder.low() & 0x3fffff)))
-                                .then(Mono.defer(() -> untilAnswered(backend.release(name, holder)))),
-                        32)
-                .blockLast(PATIENCE);
-        assertThat(token(get(direct.tryAcquire(command(name, holder()))))).isPositive();
     }
 
     /** A faulty store that compares with the current record instead of the record that the client read. */

@@ -12,23 +12,19 @@ import static io.reactivelock.mongodb.MongoFixture.name;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.mongodb.ConnectionString;
-import io.reactivelock.Grants;
 import io.reactivelock.Holder;
-import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
-import io.reactivelock.spi.AttemptResult.Granted;
+import io.reactivelock.record.RecordFaultContract;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.Renewal;
 import io.reactivelock.spi.RenewalResult;
 import io.reactivelock.testkit.LockStorm;
-import io.reactivelock.testservers.KilledClientContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.bson.Document;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,12 +34,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
 @Tag("nightly")
-class MongoFaultTest implements KilledClientContract {
+class MongoFaultTest implements RecordFaultContract {
     /** Cuts inside each message but not at every byte, because the driver waits half a second after each cut. */
     private static final int STEP = 251;
 
@@ -74,6 +69,11 @@ class MongoFaultTest implements KilledClientContract {
     @Override
     public LockBackend backend() {
         return backend;
+    }
+
+    @Override
+    public Cancellations cancellations() {
+        return new Cancellations(300, 32, Duration.ofMillis(4), true);
     }
 
     @Override
@@ -147,27 +147,6 @@ class MongoFaultTest implements KilledClientContract {
         assertThat(stored(name)).containsEntry("holder", null);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    @DisplayName("C3: after a lost reply, a release frees the lock once, returns true, and spares the next holder")
-    void releasesOnceAfterALostReply(Cut cut) {
-        String name = name();
-        Holder first = holder();
-        Holder successor = holder();
-        get(untilAnswered(backend.tryAcquire(command(name, first))));
-        proxy.swallowReplies();
-        Mono<Boolean> release = untilAnswered(backend.release(name, first)).cache();
-        release.subscribe();
-        get(Mono.defer(() -> fixture.backend.tryAcquire(command(name, successor)))
-                .filter(Granted.class::isInstance)
-                .repeatWhenEmpty(tries -> tries.delayElements(Duration.ofMillis(5))));
-        proxy.heal();
-        proxy.cut(cut);
-
-        assertThat(get(release)).isTrue();
-        assertThat(stored(name)).containsEntry("holder", successor.toString());
-    }
-
     @Test
     @DisplayName("B6: renewals that are cut anywhere report the correct result for every lease")
     void renewsCorrectlyAfterACutAnywhere() {
@@ -212,22 +191,5 @@ class MongoFaultTest implements KilledClientContract {
         assertFails(impatient.tryAcquire(command(name(), holder())), Kind.TRANSIENT);
 
         impatient.close().block(PATIENCE);
-    }
-
-    @Test
-    @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
-    void aCancelAtAnyMomentLeavesNoLock() {
-        String name = name();
-        List<Holder> holders = Stream.generate(Grants::holder).limit(300).toList();
-        Flux.fromIterable(holders)
-                .flatMap(
-                        holder -> backend.tryAcquire(command(name, holder))
-                                .takeUntilOther(Mono.delay(Duration.ofNanos(holder.low() & 0x3fffff)))
-                                .onErrorComplete(LockBackendException.class)
-                                .then(Mono.defer(() -> untilAnswered(backend.release(name, holder)))),
-                        32)
-                .blockLast(PATIENCE);
-        assertThat(token(get(fixture.backend.tryAcquire(command(name, holder())))))
-                .isPositive();
     }
 }

@@ -40,28 +40,6 @@ class MySqlDirectoryTest extends SqlDirectoryContract {
     private final MySqlFixture fixture = new MySqlFixture(MYSQL.server());
 
     @Test
-    @DisplayName("O2: a step that ends within a name reports all its permits, and the next step starts after it")
-    void aStepNeverSplitsThePermitsOfOneName() {
-        int holds = DirectorySql.ROWS_PER_STEP + 1;
-        fixture.execute(
-                "INSERT INTO reactive_lock_limit (name, permits) VALUES ('a', 5000), ('b', 1)",
-                IntStream.rangeClosed(0, holds)
-                        .mapToObj(n -> "('%s', %s, '', 1, %d, %s + 3600000000)"
-                                .formatted(n == 0 ? "b" : "a", literal(holder()), n + 1, NOW))
-                        .collect(Collectors.joining(
-                                ", ",
-                                "INSERT INTO reactive_lock_permit (name, holder, client, permits, token, ends) VALUES ",
-                                "")));
-
-        ListedPage step = list(permits, null);
-
-        assertThat(step.locks()).extracting(lock -> lock.holds().size()).containsExactly(holds);
-        assertThat(list(permits, step.next()).locks())
-                .extracting(ListedLock::name)
-                .containsExactly("b");
-    }
-
-    @Test
     @DisplayName("O2: a step over free locks is bounded, and the longest name can be a prefix and a cursor")
     void boundsAStepOverFreeLocksAndAcceptsTheLongestName() {
         String stem = "b".repeat(508);
@@ -162,6 +140,21 @@ class MySqlDirectoryTest extends SqlDirectoryContract {
     @Override
     protected void execute(String sql) {
         fixture.execute(sql);
+    }
+
+    @Override
+    protected int exceedOneStep() {
+        int holds = DirectorySql.ROWS_PER_STEP + 1;
+        fixture.execute(
+                "INSERT INTO reactive_lock_limit (name, permits) VALUES ('a', 5000), ('b', 1)",
+                IntStream.rangeClosed(0, holds)
+                        .mapToObj(n -> "('%s', %s, '', 1, %d, %s + 3600000000)"
+                                .formatted(n == 0 ? "b" : "a", literal(holder()), n + 1, NOW))
+                        .collect(Collectors.joining(
+                                ", ",
+                                "INSERT INTO reactive_lock_permit (name, holder, client, permits, token, ends) VALUES ",
+                                "")));
+        return holds;
     }
 
     @Override

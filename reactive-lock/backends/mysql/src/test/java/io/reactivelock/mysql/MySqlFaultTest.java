@@ -2,6 +2,7 @@ package io.reactivelock.mysql;
 
 import static io.reactivelock.Answers.assertFails;
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.BackendChecks.cancelAndLeave;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
@@ -13,8 +14,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
 import io.r2dbc.spi.ConnectionFactories;
-import io.reactivelock.Grants;
-import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.spi.AttemptResult.Busy;
@@ -26,8 +25,6 @@ import io.reactivelock.testservers.NetworkFaultContract;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
-import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -36,8 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Network faults, seen by a backend behind a proxy. The fixture's own connections are direct. */
@@ -115,35 +110,15 @@ class MySqlFaultTest implements NetworkFaultContract {
     @Test
     @DisplayName("A3, G7: attempts that are cancelled at any moment break no connection, and leave no lock")
     void aCancelAtAnyMomentLeavesNoLock() {
-        List<Holder> holders = Stream.generate(Grants::holder).limit(2_000).toList();
-        Flux.fromIterable(holders)
-                .flatMap(
-                        holder -> backend.enqueue(command(name(holder), holder), CHECK)
-                                .takeUntilOther(cancelOf(holder)),
-                        32)
-                .blockLast(PATIENCE);
-        // the client also awaits an attempt before it compensates
-        waitUntil("no call is in flight", () -> {
+        cancelAndLeave(backend, CHECK, () -> {
             PoolMetrics metrics = pool.getMetrics().orElseThrow();
             return metrics.pendingAcquireSize() == 0 && metrics.idleSize() == metrics.allocatedSize();
         });
-        Flux.fromIterable(holders)
-                .flatMap(holder -> backend.leave(name(holder), holder), 32)
-                .blockLast(PATIENCE);
 
         assertThat(fixture.query("SELECT COUNT(*) FROM reactive_lock WHERE held_until > " + MySqlValues.NOW))
                 .isEqualTo("0");
         assertThat(fixture.query("SELECT COUNT(*) FROM reactive_lock_waiter")).isEqualTo("0");
         assertThat(fixture.query("SELECT COUNT(*) > 10 FROM reactive_lock")).isEqualTo("1");
-    }
-
-    /** Cancels within 4 ms. One attempt in eight is answered, so that a slow machine sends some too. */
-    private static Mono<Long> cancelOf(Holder holder) {
-        return (holder.high() >> 6 & 7) == 0 ? Mono.never() : Mono.delay(Duration.ofNanos(holder.low() & 0x3fffff));
-    }
-
-    private static String name(Holder holder) {
-        return "n" + (holder.high() & 63);
     }
 
     @Test

@@ -1,6 +1,7 @@
 package io.reactivelock.postgresql;
 
 import static io.reactivelock.Answers.untilAnswered;
+import static io.reactivelock.BackendChecks.cancelAndLeave;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
@@ -11,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.PoolMetrics;
-import io.reactivelock.Grants;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
@@ -26,7 +26,6 @@ import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import reactor.test.StepVerifier;
 
 /** Tests network faults on a backend behind a proxy. The fixture's own connections bypass the proxy. */
@@ -132,38 +130,16 @@ class PostgresFaultTest implements NetworkFaultContract {
     @Test
     @DisplayName("A3, G2, G7: attempts that are cancelled at any moment leave no lock once they are compensated")
     void aCancelAtAnyMomentLeavesNoLock() {
-        List<Holder> holders = Stream.generate(Grants::holder).limit(2_000).toList();
-        Flux.fromIterable(holders)
-                .flatMap(
-                        holder -> backend.enqueue(command(name(holder), holder), Duration.ofSeconds(1))
-                                .takeUntilOther(cancelOf(holder)),
-                        32)
-                .blockLast(PATIENCE);
-        // the client also awaits an attempt before it compensates
-        waitUntil("no call is in flight", () -> {
+        cancelAndLeave(backend, Duration.ofSeconds(1), () -> {
             PoolMetrics metrics = pool.getMetrics().orElseThrow();
             return metrics.pendingAcquireSize() == 0 && metrics.idleSize() == metrics.allocatedSize();
         });
-        Flux.fromIterable(holders)
-                .flatMap(holder -> backend.leave(name(holder), holder), 32)
-                .blockLast(PATIENCE);
 
         assertThat(fixture.query(
                         "SELECT count(*) FROM reactive_lock WHERE name LIKE 'n%' AND held_until > clock_timestamp()"))
                 .isEqualTo("0");
         assertThat(fixture.query("SELECT count(*) FROM reactive_lock_waiter")).isEqualTo("0");
         assertThat(fixture.query("SELECT count(*) > 10 FROM reactive_lock")).isEqualTo("true");
-    }
-
-    /**
-     * Cancels at a random moment within 4 ms. One attempt in eight is never cancelled, so a slow machine sends some.
-     */
-    private static Mono<Long> cancelOf(Holder holder) {
-        return (holder.high() >> 6 & 7) == 0 ? Mono.never() : Mono.delay(Duration.ofNanos(holder.low() & 0x3fffff));
-    }
-
-    private static String name(Holder holder) {
-        return "n" + (holder.high() & 63);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.postgresql;
 
+import static io.reactivelock.BackendChecks.assertClientsExcludeEachOther;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
@@ -178,28 +179,7 @@ class PostgresWaitQueueTest {
     @Test
     @DisplayName("D1, F11: three clients lose no increment of an unprotected counter, and their tokens rise")
     void clientsExcludeEachOtherWithRisingTokens() {
-        List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
-                .limit(3)
-                .toList();
-        int[] counter = new int[1];
-        List<Long> tokens = new ArrayList<>();
-
-        Flux.range(0, 300)
-                .flatMap(
-                        i -> clients.get(i % 3).withLock(LockRequest.of("a").waitTime(Duration.ofMinutes(1)), lease -> {
-                            int read = counter[0];
-                            return Mono.delay(Duration.ofNanos(1)).map(tick -> {
-                                tokens.add(lease.token().value());
-                                counter[0] = read + 1;
-                                return i;
-                            });
-                        }),
-                        60)
-                .blockLast(PATIENCE);
-
-        assertThat(counter[0]).isEqualTo(300);
-        assertThat(tokens).hasSize(300).isSorted().doesNotHaveDuplicates();
-        Flux.fromIterable(clients).flatMap(LockClient::close).blockLast(PATIENCE);
+        assertClientsExcludeEachOther(fixture::otherBackend, 300);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.reactivelock.redis;
 
+import static io.reactivelock.BackendChecks.assertClientsExcludeEachOther;
 import static io.reactivelock.Grants.holder;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
@@ -18,9 +19,6 @@ import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.testservers.RedisServer;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -29,7 +27,6 @@ import org.junit.jupiter.api.Test;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.core.scheduler.Schedulers;
 import reactor.test.StepVerifier;
 
 /** The whole client on Redis, with faults of the server and the network. */
@@ -58,29 +55,7 @@ class RedisLockClientTest {
     @Test
     @DisplayName("D1: clients that take turns lose no increment of an unprotected counter, and tokens rise")
     void clientsExcludeEachOtherWithRisingTokens() {
-        List<LockClient> clients = Stream.generate(() -> LockClient.create(fixture.otherBackend()))
-                .limit(3)
-                .toList();
-        int[] counter = new int[1];
-        List<Long> tokens = new ArrayList<>();
-
-        Flux.range(0, 600)
-                .flatMap(
-                        i -> clients.get(i % 3).withLock(REQUEST.waitTime(Duration.ofMinutes(1)), lease -> {
-                            int read = counter[0];
-                            return Mono.delay(Duration.ofNanos(1), Schedulers.parallel())
-                                    .map(tick -> {
-                                        tokens.add(lease.token().value());
-                                        counter[0] = read + 1;
-                                        return i;
-                                    });
-                        }),
-                        60)
-                .blockLast(PATIENCE);
-
-        assertThat(counter[0]).isEqualTo(600);
-        assertThat(tokens).hasSize(600).isSorted().doesNotHaveDuplicates();
-        Flux.fromIterable(clients).flatMap(LockClient::close).blockLast(PATIENCE);
+        assertClientsExcludeEachOther(fixture::otherBackend, 600);
     }
 
     @Test
