@@ -186,6 +186,11 @@ public final class Database implements GuardDatabase {
         return numbers(sql).get(0);
     }
 
+    /** Returns the riskiest value of {@code standard_conforming_strings}, which PostgreSQL 19 cannot turn off. */
+    String laxestConformingStrings() {
+        return number("SELECT current_setting('server_version_num')::bigint") < 190_000 ? "off" : "on";
+    }
+
     public Connection connect() {
         return Objects.requireNonNull(Mono.from(factory().create()).block(PATIENCE));
     }

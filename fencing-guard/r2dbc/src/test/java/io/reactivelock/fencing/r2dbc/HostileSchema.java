@@ -71,7 +71,7 @@ public final class HostileSchema {
         return (database, host, port, connections, settings) -> {
             Map<String, String> all = new HashMap<>(settings);
             all.put("search_path", database.schema() + ", " + planted(database));
-            all.put("standard_conforming_strings", "off");
+            all.put("standard_conforming_strings", database.laxestConformingStrings());
             return driver.open(database, host, port, connections, all);
         };
     }

@@ -34,7 +34,8 @@ class HostileSessionTest {
     private final FencingToken first = Database.token(33);
     private final FencingToken second = Database.token(34);
     private final ConnectionFactory sessions = new InitializingFactory(
-            new InitializingFactory(database.factory(), "standard_conforming_strings", "off"),
+            new InitializingFactory(
+                    database.factory(), "standard_conforming_strings", database.laxestConformingStrings()),
             "search_path",
             database.schema() + ", " + hostile + ", pg_catalog");
     private final R2dbcFencingGuard guard = R2dbcFencingGuard.create(sessions);

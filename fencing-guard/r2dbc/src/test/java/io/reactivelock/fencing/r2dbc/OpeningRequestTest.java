@@ -84,8 +84,9 @@ class OpeningRequestTest extends EntryFixture {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"on", "off"})
-    void anyNameStaysALiteral(String conforming) { // E5
+    @ValueSource(booleans = {false, true})
+    void anyNameStaysALiteral(boolean isLax) { // E5
+        String conforming = isLax ? database.laxestConformingStrings() : "on";
         GuardVersion.CURRENT.start(database);
         locked("c", "SELECT set_config('standard_conforming_strings', '" + conforming + "', false)");
         locked("c", UNITS);
