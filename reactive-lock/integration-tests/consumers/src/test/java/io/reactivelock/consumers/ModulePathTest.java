@@ -98,7 +98,9 @@ class ModulePathTest {
     void runsAStore(String project) throws Exception {
         String program = ArtifactProjects.program(project);
 
-        assertThat(Program.of(project).environment(Servers.of(program)).runAsModule("Main", program, documentedOption()))
+        assertThat(Program.of(project)
+                        .environment(Servers.of(program))
+                        .runAsModule("Main", program, documentedOption()))
                 .contains("held ");
     }
 
