@@ -82,6 +82,7 @@ class GrownApplicationsTest {
                     OURS.formatted("reactive-lock-spring-boot-test"),
                     OURS.formatted("reactive-lock-test-servers")));
             if (isJdbc) {
+                // The tests of the auto-configuration have the newest releases of these libraries.
                 added.addAll(List.of(
                         "net.ttddyy:datasource-proxy:1.11.0",
                         "com.baomidou:dynamic-datasource-spring:4.5.0",
