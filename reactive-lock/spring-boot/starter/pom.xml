@@ -18,6 +18,7 @@
 
   <!--
     The lock backend and the guard. The application chooses its own web stack and repositories.
+    Spring Data Redis is left out on purpose: Boot would move the application's caches to Redis.
     Adding reactive-lock-postgresql moves the locks to PostgreSQL, and adding reactive-lock-mysql to MySQL or MariaDB.
     fencing-guard-mysql is left out on purpose: adding it turns on the guard for MySQL and MariaDB.
   -->
@@ -58,10 +59,37 @@
       <artifactId>reactive-lock-micrometer</artifactId>
       <version>${project.version}</version>
     </dependency>
-    <!-- provides the Redis address from spring.data.redis, Testcontainers and Docker Compose -->
+
+    <dependency>
+      <groupId>io.reactivelock</groupId>
+      <artifactId>reactive-lock-test-servers</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
-      <artifactId>spring-boot-starter-data-redis-reactive</artifactId>
+      <artifactId>spring-boot-starter-test</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-cache</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-docker-compose</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.boot</groupId>
+      <artifactId>spring-boot-testcontainers</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.github.ben-manes.caffeine</groupId>
+      <artifactId>caffeine</artifactId>
+      <scope>test</scope>
     </dependency>
   </dependencies>
 

@@ -19,7 +19,6 @@ import io.reactivelock.spring.internal.StrippingBindHandler;
 import io.reactivelock.spring.internal.databases.Guards;
 import io.reactivelock.spring.internal.databases.SqlDatabase;
 import io.reactivelock.spring.internal.databases.SqlSchema;
-import io.reactivelock.spring.internal.redis.UnusedRedisHealth;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.RuntimeHints;
@@ -132,11 +131,6 @@ public final class ReactiveLockAutoConfiguration {
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
     static ConfigurationPropertiesBindHandlerAdvisor lockPropertyStripping(Environment environment) {
         return parent -> new StrippingBindHandler(parent, environment);
-    }
-
-    @Bean
-    UnusedRedisHealth unusedRedisHealth(ConfigurableListableBeanFactory beans, Environment environment) {
-        return new UnusedRedisHealth(beans, environment);
     }
 
     private static LockClient customized(LockClient client, List<LockClientCustomizer> customizers) {

@@ -1,6 +1,5 @@
 package io.reactivelock.spring.client;
 
-import io.lettuce.core.resource.ClientResources;
 import io.reactivelock.LockClient;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -9,12 +8,10 @@ import io.reactivelock.spring.client.ReactiveLockProperties.Replicas;
 import io.reactivelock.spring.internal.LockStore;
 import io.reactivelock.spring.internal.PropertyRule;
 import io.reactivelock.spring.internal.StartupException;
-import io.reactivelock.spring.internal.redis.ApplicationRedis;
 import io.reactivelock.spring.internal.redis.LockRedisClient;
 import io.reactivelock.spring.internal.redis.LocksRedisUrl;
 import io.reactivelock.spring.internal.redis.RedisDetails;
 import java.time.Duration;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.AnyNestedCondition;
@@ -22,18 +19,15 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnBean;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingBean;
+import org.springframework.boot.autoconfigure.condition.ConditionalOnMissingClass;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandidate;
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
-import org.springframework.context.annotation.Condition;
-import org.springframework.context.annotation.ConditionContext;
 import org.springframework.context.annotation.Conditional;
 import org.springframework.context.annotation.Configuration;
 import org.springframework.context.annotation.Description;
 import org.springframework.context.annotation.ImportRuntimeHints;
 import org.springframework.core.env.Environment;
-import org.springframework.core.type.AnnotatedTypeMetadata;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
 import org.springframework.util.StringUtils;
 
 /**
@@ -63,8 +57,7 @@ public final class RedisLockAutoConfiguration {
     LockBackend missingRedisLockBackend() {
         throw new StartupException(
                 "reactive-lock.store is redis, but the application has no Redis connection factory.",
-                "Add the dependency org.springframework.boot:spring-boot-starter-data-redis and set"
-                        + " spring.data.redis.url, or set reactive-lock.redis.url=redis://HOST:6379.");
+                "Enable Boot's DataRedisAutoConfiguration, or set reactive-lock.redis.url=redis://HOST:6379.");
     }
 
     private static RedisLockBackend configured(RedisLockBackend backend, ReactiveLockProperties properties) {
@@ -112,27 +105,14 @@ public final class RedisLockAutoConfiguration {
         }
     }
 
-    /** Backend on a client with the settings of the application's Redis client. */
+    /** Backend on a client with the settings of the application's connection factory, or of its properties. */
     @Configuration(proxyBeanMethods = false)
-    @Conditional({
-        LocksRedisUrl.IsUnset.class,
-        RedisLockAutoConfiguration.HasBootRedisSupport.class,
-        RedisLockAutoConfiguration.HasRedis.class
-    })
-    @ConditionalOnClass(LettuceConnectionFactory.class)
+    @Conditional({LocksRedisUrl.IsUnset.class, RedisLockAutoConfiguration.HasRedis.class})
     @ImportRuntimeHints({LockRedisClient.Hints.class, RedisDetails.Hints.class})
     static class ByApplicationRedis {
         @Bean(destroyMethod = "close")
-        LockRedisClient lockRedisClient(
-                ConfigurableListableBeanFactory beans,
-                Environment environment,
-                ObjectProvider<ClientResources> resources) {
-            Class<?> type = RedisDetails.type(beans.getBeanClassLoader()).orElseThrow();
-            // Without Boot's auto-configuration, only the connection factory has the address.
-            RedisDetails details =
-                    new RedisDetails(type, beans.getBeanProvider(type).getIfAvailable());
-            var settings = new ApplicationRedis.BootSettings(details, environment, resources.getIfUnique());
-            return new LockRedisClient(new ApplicationRedis(beans, settings).connectionFactory());
+        LockRedisClient lockRedisClient(ConfigurableListableBeanFactory beans, Environment environment) {
+            return new LockRedisClient(beans, environment);
         }
 
         @Bean
@@ -142,14 +122,7 @@ public final class RedisLockAutoConfiguration {
         }
     }
 
-    static final class HasBootRedisSupport implements Condition {
-        @Override
-        public boolean matches(ConditionContext context, AnnotatedTypeMetadata metadata) {
-            return RedisDetails.type(context.getClassLoader()).isPresent();
-        }
-    }
-
-    /** Matches if the application has Redis, with or without Boot's auto-configuration. */
+    /** Matches unless the application has turned off Boot's Redis, and has no connection factory of its own. */
     static final class HasRedis extends AnyNestedCondition {
         HasRedis() {
             super(ConfigurationPhase.REGISTER_BEAN);
@@ -161,7 +134,13 @@ public final class RedisLockAutoConfiguration {
         @ConditionalOnBean(type = RedisDetails.BOOT_3_CLASS)
         static class DetailsOfBoot3 {}
 
-        @ConditionalOnSingleCandidate(LettuceConnectionFactory.class)
+        @ConditionalOnSingleCandidate(type = LockRedisClient.FACTORY)
         static class Factory {}
+
+        @ConditionalOnMissingClass(LockRedisClient.FACTORY)
+        static class WithoutSpringData {}
+
+        @ConditionalOnMissingClass({RedisDetails.BOOT_4_CLASS, RedisDetails.BOOT_3_CLASS})
+        static class WithoutBootModule {}
     }
 }

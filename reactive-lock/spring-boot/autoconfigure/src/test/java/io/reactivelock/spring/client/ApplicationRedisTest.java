@@ -16,14 +16,19 @@ import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.redis.LockRedisClient;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.scope.ScopedProxyUtils;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.BeanDefinitionHolder;
@@ -59,6 +64,12 @@ import reactor.core.publisher.Mono;
 @DisplayName("Locks go to the Redis that the application uses")
 @Tag("full")
 class ApplicationRedisTest {
+    static final ClassLoader WITHOUT_SPRING_DATA =
+            new FilteredClassLoader("org.springframework.boot.data.redis", "org.springframework.data.redis");
+
+    private final ApplicationContextRunner withoutSpringData = new ApplicationContextRunner()
+            .withClassLoader(WITHOUT_SPRING_DATA)
+            .withConfiguration(AutoConfigurations.of(RedisLockAutoConfiguration.class));
     private final ApplicationContextRunner runner = new ApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(
                     SslAutoConfiguration.class,
@@ -236,7 +247,7 @@ class ApplicationRedisTest {
         runner.withBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory(servers))
                 .run(refused("static list of a master and its replicas", "spring.data.redis.sentinel"));
         for (ApplicationContextRunner any :
-                new ApplicationContextRunner[] {runner, withoutLettuce(ApplicationRedisTest::unknown)}) {
+                new ApplicationContextRunner[] {runner, withoutSpringData, withoutLettuce(ApplicationRedisTest::unknown)}) {
             any.withPropertyValues("spring.data.redis.masterreplica.nodes=one:1,two:2")
                     .run(refused("static list of a master and its replicas", "spring.data.redis.sentinel"));
         }
@@ -375,6 +386,81 @@ class ApplicationRedisTest {
             assertThat(client(context)).isInstanceOf(RedisClient.class);
             assertThat(client(context).getOptions().isAutoReconnect()).isTrue();
         });
+    }
+
+    @ParameterizedTest
+    @DisplayName("at the same address with and without Spring Data Redis")
+    @ValueSource(
+            strings = {
+                "",
+                "url=redis://there",
+                "url=redis://secret@there:1/ database=3 username=other",
+                "url=redis://:a%40b:c@there:1/2?database=5",
+                "url=rediss://me:secret@there:1/2 host=other port=2",
+                "url=redis://[::1]:1",
+                "host=there port=1 database=3 username=me password=secret timeout=7s client-name=orders",
+                "host=there password= ssl.enabled=true connect-timeout=3s",
+                "ssl.enabled=false ssl.bundle=unused",
+                "sentinel.master=main sentinel.nodes=one:1 sentinel.password=dog database=3 ssl.enabled=true",
+                "sentinel.master=main sentinel.nodes[0]=one:1 url=redis://me:secret@there:1/2 cluster.nodes=two:2",
+                "cluster.nodes=one:1,two:2 url=rediss://me:secret@there:1 cluster.max-redirects=9",
+                "cluster.nodes=one:1 lettuce.cluster.refresh.period=3s"
+                        + " lettuce.cluster.refresh.dynamic-refresh-sources=false"
+            })
+    void readsThePropertiesAsBootDoes(String settings) {
+        String[] properties = Stream.of(settings.split(" "))
+                .map(setting -> setting.isEmpty() ? "" : "spring.data.redis." + setting)
+                .toArray(String[]::new);
+
+        runner.withPropertyValues(properties)
+                .run(boots -> withoutSpringData
+                        .withPropertyValues(properties)
+                        .run(ours -> assertThat(describe(client(ours))).isEqualTo(describe(client(boots)))));
+    }
+
+    private static Set<String> describe(AbstractRedisClient client) {
+        Set<String> parts = new TreeSet<>();
+        parts.add("connects in " + client.getOptions().getSocketOptions().getConnectTimeout());
+        if (client.getOptions() instanceof ClusterClientOptions cluster) {
+            var refresh = cluster.getTopologyRefreshOptions();
+            parts.add(cluster.getMaxRedirects() + " " + refresh.getRefreshPeriod() + refresh.useDynamicRefreshSources());
+            ((Iterable<?>) Objects.requireNonNull(ReflectionTestUtils.getField(client, "initialUris")))
+                    .forEach(node -> parts.add(describe((RedisURI) node)));
+        } else {
+            RedisURI uri = (RedisURI) Objects.requireNonNull(ReflectionTestUtils.getField(client, "redisURI"));
+            parts.add(describe(uri));
+            uri.getSentinels().forEach(sentinel -> parts.add("sentinel " + describe(sentinel)));
+        }
+        return parts;
+    }
+
+    private static String describe(RedisURI uri) {
+        RedisCredentials login = Objects.requireNonNull(
+                uri.getCredentialsProvider().resolveCredentials().block(PATIENCE));
+        return "%s:%s/%s#%s as %s %s, TLS %s, named %s, within %s"
+                .formatted(
+                        uri.getHost(),
+                        uri.getPort(),
+                        uri.getDatabase(),
+                        uri.getSentinelMasterId(),
+                        login.getUsername(),
+                        Arrays.toString(login.getPassword()),
+                        uri.isSsl(),
+                        uri.getClientName(),
+                        uri.getTimeout());
+    }
+
+    @ParameterizedTest
+    @DisplayName("and never to localhost: startup fails with an invalid URL, without showing its password")
+    @ValueSource(strings = {"", "there:1", "redis://me:se cret@there", "redis://me:secret@my_host", "redis://there/a"})
+    void rejectsAnInvalidUrl(String url) {
+        withoutSpringData
+                .withPropertyValues("spring.data.redis.url=" + url)
+                .run(context -> assertThat(context)
+                        .getFailure()
+                        .rootCause()
+                        .hasMessageContaining("it is not a Redis URL")
+                        .hasMessageNotContaining("cret"));
     }
 
     /** Sets up an application that uses another driver, such as Jedis or Redisson. */

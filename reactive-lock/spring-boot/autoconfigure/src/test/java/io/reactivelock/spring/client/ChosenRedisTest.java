@@ -9,13 +9,8 @@ import io.reactivelock.spi.LockBackend;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
-import org.springframework.boot.data.redis.autoconfigure.health.DataRedisHealthContributorAutoConfiguration;
-import org.springframework.boot.health.autoconfigure.registry.HealthContributorRegistryAutoConfiguration;
-import org.springframework.boot.health.registry.HealthContributorRegistry;
 import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.system.CapturedOutput;
@@ -68,22 +63,5 @@ class ChosenRedisTest {
                 .run(context -> assertThat(context)
                         .getFailure()
                         .hasMessageContaining("the application has no Redis connection factory"));
-    }
-
-    @ParameterizedTest
-    @CsvSource({
-        "spring.data.redis.repositories.enabled=false, false",
-        "spring.threads.virtual.enabled=true, false",
-        "spring.data.redis.port=1, true",
-        "spring.data.redis.cluster.nodes[0]=127.0.0.1:1, true"
-    })
-    void hasAHealthIndicatorForRedisOnlyIfItNamesAServer(String property, boolean hasIndicator) {
-        runner.withConfiguration(AutoConfigurations.of(
-                        DataRedisHealthContributorAutoConfiguration.class,
-                        HealthContributorRegistryAutoConfiguration.class))
-                .withPropertyValues(property)
-                .run(context -> assertThat(
-                                context.getBean(HealthContributorRegistry.class).getContributor("redis") != null)
-                        .isEqualTo(hasIndicator));
     }
 }

@@ -92,7 +92,7 @@ class RedisLockConditionsTest {
     }
 
     @Test
-    @DisplayName("need either Boot's Redis or a URL of their own")
+    @DisplayName("need a URL of their own if the application has turned off Boot's Redis")
     void needBootsRedisOrTheirOwnUrl() {
         ApplicationContextRunner bare = new ApplicationContextRunner()
                 .withConfiguration(
@@ -102,9 +102,10 @@ class RedisLockConditionsTest {
 
         bare.run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(LockClient.class));
         bare.withClassLoader(withoutBootsRedis)
-                .run(context -> assertThat(context).hasNotFailed().doesNotHaveBean(LockClient.class));
-        bare.withClassLoader(withoutBootsRedis)
-                .withPropertyValues("reactive-lock.redis.url=redis://localhost:1")
+                .run(context -> assertThat(context).hasSingleBean(LockClient.class));
+        bare.withClassLoader(new FilteredClassLoader("org.springframework.boot.data.redis"))
+                .run(context -> assertThat(context).hasSingleBean(LockClient.class));
+        bare.withPropertyValues("reactive-lock.redis.url=redis://localhost:1")
                 .run(context -> assertThat(context).hasSingleBean(LockClient.class));
     }
 

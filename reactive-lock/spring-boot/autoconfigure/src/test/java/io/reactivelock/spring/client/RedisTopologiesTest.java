@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedClass;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.ssl.SslAutoConfiguration;
 import org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration;
@@ -30,14 +32,22 @@ import reactor.core.publisher.Mono;
 /** Checks that the application's own Redis properties also configure its locks, on each kind of deployment. */
 @DisplayName("Locks configured by the application's settings")
 @Tag("nightly")
+@ParameterizedClass(name = "with Spring Data Redis: {0}")
+@ValueSource(booleans = {true, false})
 class RedisTopologiesTest {
-    private final ApplicationContextRunner runner = new ApplicationContextRunner()
-            .withConfiguration(AutoConfigurations.of(
-                    SslAutoConfiguration.class,
-                    DataRedisAutoConfiguration.class,
-                    RedisLockAutoConfiguration.class,
-                    ReactiveLockAutoConfiguration.class))
-            .withPropertyValues("reactive-lock.key-prefix=t" + UUID.randomUUID());
+    private final ApplicationContextRunner runner;
+
+    RedisTopologiesTest(boolean hasSpringData) {
+        ApplicationContextRunner locks = new ApplicationContextRunner()
+                .withConfiguration(AutoConfigurations.of(
+                        SslAutoConfiguration.class,
+                        RedisLockAutoConfiguration.class,
+                        ReactiveLockAutoConfiguration.class))
+                .withPropertyValues("reactive-lock.key-prefix=t" + UUID.randomUUID());
+        runner = hasSpringData
+                ? locks.withConfiguration(AutoConfigurations.of(DataRedisAutoConfiguration.class))
+                : locks.withClassLoader(ApplicationRedisTest.WITHOUT_SPRING_DATA);
+    }
 
     @Test
     @DisplayName("work on a Cluster, for locks in different slots")

@@ -1,13 +1,10 @@
 package io.reactivelock.spring.internal.redis;
 
-import io.lettuce.core.ClientOptions;
-import io.lettuce.core.SocketOptions;
-import io.lettuce.core.SslOptions;
-import io.lettuce.core.TimeoutOptions;
-import io.lettuce.core.resource.ClientResources;
+import io.lettuce.core.AbstractRedisClient;
+import io.reactivelock.shared.internal.Warnings;
 import io.reactivelock.spring.internal.StartupException;
+import java.lang.reflect.Field;
 import java.lang.reflect.Method;
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -15,65 +12,63 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.springframework.aop.scope.ScopedObject;
 import org.springframework.beans.factory.BeanFactoryUtils;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.beans.factory.support.RootBeanDefinition;
-import org.springframework.boot.context.properties.bind.Binder;
-import org.springframework.boot.ssl.SslBundle;
-import org.springframework.core.env.Environment;
 import org.springframework.data.redis.connection.ReactiveRedisConnectionFactory;
-import org.springframework.data.redis.connection.RedisClusterConfiguration;
 import org.springframework.data.redis.connection.RedisConfiguration;
 import org.springframework.data.redis.connection.RedisConnectionFactory;
-import org.springframework.data.redis.connection.RedisNode;
-import org.springframework.data.redis.connection.RedisPassword;
-import org.springframework.data.redis.connection.RedisSentinelConfiguration;
-import org.springframework.data.redis.connection.RedisStandaloneConfiguration;
 import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
 import org.springframework.data.redis.connection.jedis.JedisConnectionFactory;
 import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration;
-import org.springframework.data.redis.connection.lettuce.LettuceClientConfiguration.LettuceClientConfigurationBuilder;
 import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
-import org.springframework.util.StringUtils;
+import org.springframework.util.ReflectionUtils;
+import reactor.util.Logger;
+import reactor.util.Loggers;
 
 /**
- * Resolver of the Redis server that the application uses. The application's connection factory decides: Lettuce
+ * Finds the server of an application with Spring Data Redis. The application's connection factory decides: Lettuce
  * factories are preferred, and among several the {@code @Primary} one. If no factory reveals its address,
  * {@code spring.data.redis} must set it. Otherwise startup fails, because two instances that guessed different servers
  * could both hold the same lock.
  */
-public final class ApplicationRedis {
+final class ApplicationRedis {
+    static final String CREATE_CLIENT = "createClient";
+    static final String CONFIGURATION = "configuration";
+
+    private static final Logger LOG = Loggers.getLogger(ApplicationRedis.class);
     private static final String ACTION = "Set reactive-lock.redis.url=redis://HOST:6379.";
 
     private final ConfigurableListableBeanFactory beans;
-    private final BootSettings settings;
+    private final RedisSettings settings;
 
-    public ApplicationRedis(ConfigurableListableBeanFactory beans, BootSettings settings) {
+    ApplicationRedis(ConfigurableListableBeanFactory beans, RedisSettings settings) {
         this.beans = beans;
         this.settings = settings;
     }
 
     /**
-     * Returns the application's factory, or an equivalent factory that is never started.
+     * Creates a client with the settings of the application's factory.
      *
      * @throws StartupException if the application's Redis cannot be determined
      */
-    public LettuceConnectionFactory connectionFactory() {
+    AbstractRedisClient createClient() {
         Map<String, Object> factories = factories();
         if (factories.size() == 1) {
             Object only = factories.values().iterator().next();
             if (only instanceof LettuceConnectionFactory lettuce) {
-                return lettuce;
+                return createClient(lettuce);
             }
             if (only instanceof JedisConnectionFactory jedis) {
-                return settings.toLettuce(jedis);
+                return createClient(toLettuce(jedis));
             }
         }
-        if (!settings.hasAddress()) {
+        if (!settings.address().isSet() && (!factories.isEmpty() || isConfiguredByBoot())) {
             throw unknownServer(factories);
         }
-        return settings.connectionFactory();
+        return settings.createClient();
     }
 
     private static StartupException unknownServer(Map<String, Object> factories) {
@@ -105,7 +100,7 @@ public final class ApplicationRedis {
         preferIfAny(all, name -> all.get(name) instanceof LettuceConnectionFactory);
         preferIfAny(all, name -> is(name, BeanDefinition::isPrimary));
         // Boot adds its own factory next to an application's reactive one. Without an address, it uses localhost.
-        boolean hasAddress = settings.hasAddress() || beans.getBeanNamesForType(RedisConfiguration.class).length > 0;
+        boolean hasAddress = settings.address().isSet() || beans.getBeanNamesForType(RedisConfiguration.class).length > 0;
         preferIfAny(all, name -> is(name, this::isMadeByBoot) == hasAddress);
         return all;
     }
@@ -123,144 +118,62 @@ public final class ApplicationRedis {
 
     private boolean isMadeByBoot(BeanDefinition definition) {
         Method method = definition instanceof RootBeanDefinition bean ? bean.getResolvedFactoryMethod() : null;
-        return method != null && settings.details().isBootClass(method.getDeclaringClass());
+        return method != null && RedisDetails.isBootClass(method.getDeclaringClass());
+    }
+
+    private boolean isConfiguredByBoot() {
+        return Stream.of(beans.getBeanDefinitionNames()).anyMatch(name -> is(name, this::isMadeByBoot));
+    }
+
+    /** Returns a factory for the same server, which is never started. Client options come from the settings. */
+    private LettuceConnectionFactory toLettuce(JedisConnectionFactory jedis) {
+        RedisConfiguration address = Stream.<@Nullable RedisConfiguration>of(
+                        jedis.getSentinelConfiguration(),
+                        jedis.getClusterConfiguration(),
+                        jedis.getStandaloneConfiguration())
+                .flatMap(Stream::ofNullable)
+                .findFirst()
+                .orElseThrow();
+        var client = LettuceClientConfiguration.builder()
+                .commandTimeout(settings.timeout())
+                .clientOptions(settings.options());
+        settings.clientName().ifPresent(client::clientName);
+        settings.resources().ifPresent(client::clientResources);
+        if (jedis.isUseSsl()) {
+            client.useSsl();
+        }
+        return new LettuceConnectionFactory(address, client.build());
     }
 
     /**
-     * Boot's Redis settings: the connection details and {@code spring.data.redis}. They are used if the application
-     * does not use Lettuce.
+     * Lets the factory create the client, because its getters do not expose every address and user name, and a subclass
+     * may create clients differently. The method for this is protected.
      */
-    public record BootSettings(
-            RedisDetails details,
-            Environment environment,
-            @Nullable ClientResources resources) {
-        private <T> @Nullable T property(String name, Class<T> type) {
-            return Binder.get(environment)
-                    .bind("spring.data.redis." + name, type)
-                    .orElse(null);
+    private static AbstractRedisClient createClient(LettuceConnectionFactory factory) {
+        if (factory instanceof ScopedObject) {
+            LOG.warn("The locks keep the address and credentials that the Redis connection factory has now, even"
+                    + " after its scope is refreshed. To rotate credentials, give the factory a"
+                    + " RedisCredentialsProviderFactory");
         }
+        if (isStaticMasterReplica(factory)) {
+            throw RedisAddress.staticMasterReplica();
+        }
+        Method create = Objects.requireNonNull(
+                ReflectionUtils.findMethod(LettuceConnectionFactory.class, CREATE_CLIENT), CREATE_CLIENT);
+        ReflectionUtils.makeAccessible(create);
+        return (AbstractRedisClient) Objects.requireNonNull(ReflectionUtils.invokeMethod(create, factory));
+    }
 
-        /** Returns whether an address is configured, as opposed to the default of localhost. */
-        boolean hasAddress() {
-            Object bean = details.target();
-            boolean isDefault = bean != null
-                    && details.isBootClass(bean.getClass())
-                    && Stream.of("url", "host", "port")
-                            .noneMatch(property -> environment.containsProperty("spring.data.redis." + property));
-            return details.part("getSentinel") != null
-                    || details.part("getCluster") != null
-                    || details.part("getMasterReplica") != null
-                    || (details.part("getStandalone") != null && !isDefault);
+    /** Exists only for a clear error message. Without it, the client has no address and every connect fails. */
+    private static boolean isStaticMasterReplica(LettuceConnectionFactory factory) {
+        Field configuration = ReflectionUtils.findField(LettuceConnectionFactory.class, CONFIGURATION);
+        if (configuration == null) {
+            Warnings.logOnce(
+                    "This version of Spring Data Redis hides its configuration. Make sure that it is not a static"
+                            + " master-replica list, with which the locks cannot follow a failover");
+            return false;
         }
-
-        LettuceConnectionFactory connectionFactory() {
-            String url = property("url", String.class);
-            boolean ssl = sslBundle() != null || (url != null && url.startsWith("rediss:"));
-            return new LettuceConnectionFactory(address(), client(ssl));
-        }
-
-        private @Nullable SslBundle sslBundle() {
-            return details.get("getSslBundle", SslBundle.class);
-        }
-
-        /** Returns a Lettuce factory for the Jedis factory's server. Client options come from these settings. */
-        LettuceConnectionFactory toLettuce(JedisConnectionFactory jedis) {
-            RedisConfiguration address = jedis.getSentinelConfiguration();
-            if (address == null) {
-                address = jedis.getClusterConfiguration();
-            }
-            if (address == null) {
-                address = Objects.requireNonNull(
-                        jedis.getStandaloneConfiguration(), "a Jedis factory without an address");
-            }
-            return new LettuceConnectionFactory(address, client(jedis.isUseSsl()));
-        }
-
-        private RedisConfiguration address() {
-            String username = details.get("getUsername", String.class);
-            RedisPassword password = RedisPassword.of(details.get("getPassword", String.class));
-            RedisDetails sentinel = details.part("getSentinel");
-            if (sentinel != null) {
-                RedisSentinelConfiguration address = new RedisSentinelConfiguration();
-                address.master(sentinel.require("getMaster", String.class));
-                sentinel.nodes().forEach(address::sentinel);
-                address.setSentinelUsername(sentinel.get("getUsername", String.class));
-                address.setSentinelPassword(RedisPassword.of(sentinel.get("getPassword", String.class)));
-                address.setUsername(username);
-                address.setPassword(password);
-                address.setDatabase(sentinel.require("getDatabase", Integer.class));
-                return address;
-            }
-            RedisDetails cluster = details.part("getCluster");
-            if (cluster != null) {
-                RedisClusterConfiguration address = new RedisClusterConfiguration();
-                cluster.nodes().forEach(address::addClusterNode);
-                address.setUsername(username);
-                address.setPassword(password);
-                return address;
-            }
-            RedisDetails masterReplica = details.part("getMasterReplica");
-            if (masterReplica != null) {
-                // LockRedisClient rejects this configuration, as for the application's own factory.
-                RedisNode first = masterReplica.nodes().get(0);
-                return new RedisStaticMasterReplicaConfiguration(
-                        Objects.requireNonNull(first.getHost()), Objects.requireNonNull(first.getPort()));
-            }
-            RedisStandaloneConfiguration address = new RedisStandaloneConfiguration();
-            RedisDetails standalone =
-                    Objects.requireNonNull(details.part("getStandalone"), "connection details without an address");
-            address.setHostName(standalone.require("getHost", String.class));
-            address.setPort(standalone.require("getPort", Integer.class));
-            address.setDatabase(standalone.require("getDatabase", Integer.class));
-            address.setUsername(username);
-            address.setPassword(password);
-            return address;
-        }
-
-        private LettuceClientConfiguration client(boolean ssl) {
-            LettuceClientConfigurationBuilder builder = LettuceClientConfiguration.builder();
-            if (ssl) {
-                builder.useSsl();
-            }
-            Duration timeout = property("timeout", Duration.class);
-            if (timeout != null) {
-                builder.commandTimeout(timeout);
-            }
-            String name = property("client-name", String.class);
-            if (StringUtils.hasText(name)) {
-                builder.clientName(name);
-            }
-            if (resources != null) {
-                builder.clientResources(resources);
-            }
-            return builder.clientOptions(options()).build();
-        }
-
-        private ClientOptions options() {
-            ClientOptions.Builder options = ClientOptions.builder().timeoutOptions(TimeoutOptions.enabled());
-            Duration connectTimeout = property("connect-timeout", Duration.class);
-            if (connectTimeout != null) {
-                options.socketOptions(
-                        SocketOptions.builder().connectTimeout(connectTimeout).build());
-            }
-            SslBundle bundle = sslBundle();
-            if (bundle != null) {
-                options.sslOptions(ssl(bundle));
-            }
-            return options.build();
-        }
-
-        private static SslOptions ssl(SslBundle bundle) {
-            SslOptions.Builder ssl = SslOptions.builder()
-                    .keyManager(bundle.getManagers().getKeyManagerFactory())
-                    .trustManager(bundle.getManagers().getTrustManagerFactory());
-            if (bundle.getOptions().getCiphers() != null) {
-                ssl.cipherSuites(bundle.getOptions().getCiphers());
-            }
-            if (bundle.getOptions().getEnabledProtocols() != null) {
-                ssl.protocols(bundle.getOptions().getEnabledProtocols());
-            }
-            return ssl.build();
-        }
+        ReflectionUtils.makeAccessible(configuration);
+        return ReflectionUtils.getField(configuration, factory) instanceof RedisStaticMasterReplicaConfiguration;
     }
 }

@@ -6,36 +6,27 @@ import io.lettuce.core.cluster.ClusterClientOptions;
 import io.lettuce.core.cluster.ClusterTopologyRefreshOptions;
 import io.lettuce.core.cluster.RedisClusterClient;
 import io.reactivelock.redis.RedisLockBackend;
-import io.reactivelock.shared.internal.Warnings;
 import io.reactivelock.spring.internal.StartupException;
-import java.lang.reflect.Field;
-import java.lang.reflect.Method;
 import java.time.Duration;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.springframework.aop.scope.ScopedObject;
 import org.springframework.aot.hint.ExecutableMode;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
-import org.springframework.data.redis.connection.RedisStaticMasterReplicaConfiguration;
-import org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory;
-import org.springframework.util.ReflectionUtils;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.boot.context.properties.bind.BindableRuntimeHintsRegistrar;
+import org.springframework.core.env.Environment;
+import org.springframework.util.ClassUtils;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
- * The Redis client for the locks, with the settings of the application's connection factory. It is a separate bean, so
- * that Spring closes it after the locks. It has its own type, so that it is never a candidate when the application
- * injects a Redis client.
- *
- * <p>The connection factory creates the client itself, because its getters do not expose every address and user name,
- * and a subclass may create clients differently. The method for this is protected, so it is called by reflection.
+ * The Redis client for the locks, with the application's settings. It is a separate bean, so that Spring closes it
+ * after the locks. It has its own type, so that it is never a candidate when the application injects a Redis client.
  */
 public final class LockRedisClient {
-    private static final Logger LOG = Loggers.getLogger(LockRedisClient.class);
+    /** The class by which Spring Data Redis is detected. */
+    public static final String FACTORY = "org.springframework.data.redis.connection.lettuce.LettuceConnectionFactory";
 
     /** Shorter than Lettuce's default, so that a waiting acquire finds a new master sooner. */
     private static final Duration TOPOLOGY_REFRESH = Duration.ofSeconds(1);
@@ -43,18 +34,17 @@ public final class LockRedisClient {
     /** An unresponsive master triggers no adaptive refresh, because its connections stay open. */
     private static final Duration PERIODIC_REFRESH = Duration.ofSeconds(10);
 
-    private static final String CREATE_CLIENT = "createClient";
-    private static final String CONFIGURATION = "configuration";
-
     private final AbstractRedisClient client;
 
-    public LockRedisClient(LettuceConnectionFactory factory) {
-        if (factory instanceof ScopedObject) {
-            LOG.warn("The locks keep the address and credentials that the Redis connection factory has now, even"
-                    + " after its scope is refreshed. To rotate credentials, give the factory a"
-                    + " RedisCredentialsProviderFactory");
-        }
-        client = createClient(factory);
+    /**
+     * @throws StartupException if the application's Redis is unknown, or cannot hold locks
+     */
+    public LockRedisClient(ConfigurableListableBeanFactory beans, Environment environment) {
+        RedisSettings settings = new RedisSettings(beans, environment);
+        client = ClassUtils.isPresent(FACTORY, beans.getBeanClassLoader())
+                ? new ApplicationRedis(beans, settings).createClient()
+                : settings.createClient();
+        setOptions(client);
     }
 
     public RedisLockBackend backend() {
@@ -66,39 +56,6 @@ public final class LockRedisClient {
     /** Uses a quiet period. Without one, Netty leaks a channel that reconnects while its event loop shuts down. */
     public Mono<Void> close() {
         return Mono.fromFuture(() -> client.shutdownAsync(1, 2_000, TimeUnit.MILLISECONDS));
-    }
-
-    /**
-     * @throws StartupException if the factory has a static list of a master and its replicas
-     */
-    static AbstractRedisClient createClient(LettuceConnectionFactory factory) {
-        if (isStaticMasterReplica(factory)) {
-            throw new StartupException(
-                    "The application's Redis is a static list of a master and its replicas, which cannot hold locks:"
-                            + " after a failover, the client cannot tell which server is the master.",
-                    "Set reactive-lock.redis.url=redis://HOST:6379 to the server for the locks. Or let Sentinel"
-                            + " (spring.data.redis.sentinel) or a Cluster (spring.data.redis.cluster) manage the servers.");
-        }
-        Method create = Objects.requireNonNull(
-                ReflectionUtils.findMethod(LettuceConnectionFactory.class, CREATE_CLIENT), CREATE_CLIENT);
-        ReflectionUtils.makeAccessible(create);
-        AbstractRedisClient client =
-                (AbstractRedisClient) Objects.requireNonNull(ReflectionUtils.invokeMethod(create, factory));
-        setOptions(client);
-        return client;
-    }
-
-    /** Exists only for a clear error message. Without it, the client has no address and every connect fails. */
-    private static boolean isStaticMasterReplica(LettuceConnectionFactory factory) {
-        Field configuration = ReflectionUtils.findField(LettuceConnectionFactory.class, CONFIGURATION);
-        if (configuration == null) {
-            Warnings.logOnce(
-                    "This version of Spring Data Redis hides its configuration. Make sure that it is not a static"
-                            + " master-replica list, with which the locks cannot follow a failover");
-            return false;
-        }
-        ReflectionUtils.makeAccessible(configuration);
-        return ReflectionUtils.getField(configuration, factory) instanceof RedisStaticMasterReplicaConfiguration;
     }
 
     /** Forces auto-reconnect, because a lost connection would otherwise never recover. */
@@ -131,15 +88,17 @@ public final class LockRedisClient {
                 .build();
     }
 
-    /** Native image hints for the reflection in this class. */
+    /** Native image hints for the properties, and for the reflection on a connection factory. */
     public static final class Hints implements RuntimeHintsRegistrar {
         @Override
         public void registerHints(RuntimeHints hints, @Nullable ClassLoader classLoader) {
+            BindableRuntimeHintsRegistrar.forTypes(RedisAddress.class).registerHints(hints);
             hints.reflection()
-                    .registerType(
-                            LettuceConnectionFactory.class,
-                            type -> type.withMethod(CREATE_CLIENT, List.of(), ExecutableMode.INVOKE)
-                                    .withField(CONFIGURATION));
+                    .registerTypeIfPresent(
+                            classLoader,
+                            FACTORY,
+                            type -> type.withMethod(ApplicationRedis.CREATE_CLIENT, List.of(), ExecutableMode.INVOKE)
+                                    .withField(ApplicationRedis.CONFIGURATION));
         }
     }
 }
