@@ -34,8 +34,9 @@ import java.lang.annotation.Target;
 @Target({ElementType.METHOD, ElementType.TYPE}) // CDI needs it on the interceptor's class; any other fails the build
 public @interface Locked {
     /**
-     * Names the locks. {@code {sku}} inserts a parameter, and {@code {order.id}} one of its properties. A null value
-     * fails the call. Several locks are acquired in the order of their names, within one wait time.
+     * Names the locks. {@code {sku}} inserts a parameter, and {@code {order.id}} one of its properties. It must be a
+     * string, an integer, a UUID, an enum or a {@code java.time} value, and null fails the call. Several locks are
+     * acquired in the order of their names, within one wait time.
      *
      * @return one template for each lock
      */

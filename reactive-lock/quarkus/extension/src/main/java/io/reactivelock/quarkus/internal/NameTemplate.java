@@ -3,6 +3,7 @@ package io.reactivelock.quarkus.internal;
 import io.reactivelock.LockRequest;
 import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import io.reactivelock.shared.internal.framework.InvalidKeyException;
+import io.reactivelock.shared.internal.framework.LockKeys;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.Array;
@@ -10,9 +11,6 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.lang.reflect.Parameter;
 import java.lang.reflect.TypeVariable;
-import java.math.BigInteger;
-import java.time.LocalDate;
-import java.time.YearMonth;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -37,24 +35,14 @@ record NameTemplate(String text, String group, List<String> literals, List<Place
     /** The remains of a mistyped placeholder, with which all calls would share one lock. */
     private static final Pattern MISTAKE = Pattern.compile("[{}]|[#$]\\p{Alpha}");
 
-    /** The {@code toString} of another type could differ between two objects for the same ID. */
-    private static final Set<Class<?>> ID_TYPES = Set.of(
-            String.class,
-            UUID.class,
-            LocalDate.class,
-            YearMonth.class,
-            BigInteger.class,
-            Long.class,
-            Integer.class,
-            Short.class);
-
     private static final String ID_RULE =
-            "} must be a string, an integer, a UUID, a date or an enum, but has the type ";
+            "} must be a string, an integer, a UUID, an enum or a java.time value, but has the type ";
 
     /** With {@code allowsCollection}, one placeholder may be a collection or an array. */
     static NameTemplate of(String template, Method method, boolean allowsCollection) {
         if (template.isBlank()
-                || MISTAKE.matcher(PLACEHOLDER.matcher(template).replaceAll("")).find()) {
+                || MISTAKE.matcher(PLACEHOLDER.matcher(template).replaceAll("")).find()
+                || hasOnlyForeignPlaceholders(template, method)) {
             throw new IllegalArgumentException(
                     "a lock name must look like item:{sku} or order:{order.id}, but was '" + template + "'");
         }
@@ -74,6 +62,12 @@ record NameTemplate(String text, String group, List<String> literals, List<Place
         // The request rejects a template that is too long, or has characters that no lock name may have.
         String group = AnnotatedLocks.groupOf(LockRequest.of(template).name(), "{");
         return new NameTemplate(template, group, List.of(PLACEHOLDER.split(template, -1)), placeholders);
+    }
+
+    private static boolean hasOnlyForeignPlaceholders(String template, Method method) {
+        return method.getParameterCount() > 0
+                && !PLACEHOLDER.matcher(template).find()
+                && LockKeys.findForeignPlaceholder(template).isPresent();
     }
 
     /** Returns the name, or one for each element of the collection. */
@@ -108,8 +102,8 @@ record NameTemplate(String text, String group, List<String> literals, List<Place
         boolean isCollection = type.isArray() || Collection.class.isAssignableFrom(type);
         // A type variable is erased to a bound such as Object, so only each call can check its value.
         boolean mayBeErased = steps.length > 1 || method.getGenericParameterTypes()[index] instanceof TypeVariable;
-        boolean mayBeId = mayBeErased ? ID_TYPES.stream().anyMatch(type::isAssignableFrom) : ID_TYPES.contains(type);
-        if (!mayBeId && !isCollection && !type.isEnum() && !type.isPrimitive()) {
+        boolean mayBeId = mayBeErased ? LockKeys.mayBeKey(type) : LockKeys.isKey(type);
+        if (!mayBeId && !isCollection && !type.isPrimitive()) {
             throw new IllegalArgumentException(
                     "{" + path + ID_RULE + type.getSimpleName() + "; name a property, as in {" + path + ".id}");
         }
@@ -141,14 +135,11 @@ record NameTemplate(String text, String group, List<String> literals, List<Place
             if (value == null) {
                 throw new InvalidKeyException("{" + path + "} in a lock name must not be null");
             }
-            if (value instanceof Enum<?> constant) {
-                return constant.name();
-            }
-            if (!type.isPrimitive() && ID_TYPES.stream().noneMatch(id -> id.isInstance(value))) {
+            if (!type.isPrimitive() && !LockKeys.isKey(value.getClass())) {
                 throw new IllegalArgumentException(
                         "{" + path + ID_RULE + value.getClass().getSimpleName());
             }
-            return value.toString();
+            return LockKeys.text(value);
         }
     }
 

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import java.lang.reflect.Method;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.OffsetDateTime;
+import java.util.Date;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,6 +48,7 @@ class NameTemplateTest {
     @ParameterizedTest
     @CsvSource({
         "job:report, job:report, job:report",
+        "order#123, order#123, order#123",
         "item:{sku}, item:{size}$1, item",
         "order/{order.id}/{size}, order/7/SMALL, order",
         "{order.customer.name}, ann, {order.customer.name}",
@@ -64,6 +69,7 @@ class NameTemplateTest {
         "item:#{sku}, must look like",
         "item:#{#sku}, must look like",
         "item:#sku, must look like",
+        "item:%s, must look like",
         "item:${sku}, must look like",
         "item:{id}, names none of the parameters",
         "item:{order}, has the type Order",
@@ -101,5 +107,23 @@ class NameTemplateTest {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> NameTemplate.of("{anything}", save, false))
                 .withMessageContaining("has the type Object");
+    }
+
+    interface Rooms {
+        void book(LocalDateTime start, Instant end, OffsetDateTime paid, Date legacy);
+    }
+
+    @Test
+    void insertsTimesThatAreEqualInAllTimeZones() {
+        Method book = Fixtures.method(Rooms.class, "book");
+        Object[] arguments = {
+            LocalDateTime.parse("2027-01-09T10:15"), Instant.EPOCH, OffsetDateTime.parse("2027-01-09T10:15+01:00")
+        };
+
+        assertThat(NameTemplate.of("{start} {end} {paid}", book, false).resolve(arguments))
+                .containsExactly("2027-01-09T10:15 1970-01-01T00:00:00Z 2027-01-09T09:15:00Z");
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> NameTemplate.of("{legacy}", book, false))
+                .withMessageContaining("has the type Date");
     }
 }

@@ -66,6 +66,7 @@ record ResourceExpression(String text, Value value, String method) {
         SimpleEvaluationContext context = SimpleEvaluationContext.forPropertyAccessors(
                         new MapPropertyAccessor(), DataBindingPropertyAccessor.forReadOnlyAccess())
                 .withInstanceMethods()
+                .withTypeConverter(new NameValues())
                 .build();
         variables.forEach(context::setVariable);
         try {

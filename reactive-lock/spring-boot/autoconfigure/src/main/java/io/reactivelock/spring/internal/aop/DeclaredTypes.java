@@ -1,10 +1,13 @@
 package io.reactivelock.spring.internal.aop;
 
+import io.reactivelock.spring.internal.NameValues;
 import io.reactivelock.spring.internal.aop.NameEvaluationContext.Parameters;
 import io.reactivelock.spring.internal.aop.NameEvaluationContext.Root;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.springframework.expression.spel.SpelNode;
 import org.springframework.expression.spel.ast.CompoundExpression;
@@ -24,6 +27,21 @@ record DeclaredTypes(Method method, Parameters parameters) {
             return node.getChildCount() == 2 && (isCollection(node.getChild(0)) || isCollection(node.getChild(1)));
         }
         return NameEvaluationContext.isCollection(typeOf(node));
+    }
+
+    /** Returns the type that is certain to keep the expression from becoming a text, if there is one. */
+    Optional<Class<?>> findTypeWithoutText(SpelNode node) {
+        return findType(node, NameValues::lacksText);
+    }
+
+    private Optional<Class<?>> findType(SpelNode node, Predicate<Class<?>> isRejected) {
+        if (node instanceof OpPlus && node.getChildCount() == 2) {
+            return findType(node.getChild(0), NameValues::hasVaryingText)
+                    .or(() -> findType(node.getChild(1), NameValues::hasVaryingText));
+        }
+        return Optional.<Class<?>>of(typeOf(node))
+                .filter(type -> !NameEvaluationContext.isCollection(type))
+                .filter(isRejected);
     }
 
     /** Returns {@code Object} if the declarations do not show the type. */
