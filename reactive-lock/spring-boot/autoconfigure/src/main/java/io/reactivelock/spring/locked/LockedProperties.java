@@ -7,8 +7,8 @@ import org.springframework.core.Ordered;
 /**
  * Properties of the {@code Locked} advice.
  *
- * @param order Order of the advice for Locked methods. The default places it outside Transactional, which has the
- *     lowest precedence by default.
+ * @param order Order of the advice for Locked methods. Unless it is set, the advice also moves just outside
+ *     Transactional if that has a lower order.
  */
 @ConfigurationProperties("reactive-lock.aspect")
 record LockedProperties(@DefaultValue("" + DEFAULT_ORDER) int order) {

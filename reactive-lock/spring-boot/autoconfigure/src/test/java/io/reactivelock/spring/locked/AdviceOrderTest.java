@@ -17,10 +17,16 @@ import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionBuilder;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
 import org.springframework.core.Ordered;
+import org.springframework.jdbc.datasource.DataSourceTransactionManager;
+import org.springframework.jdbc.datasource.DriverManagerDataSource;
 import org.springframework.retry.annotation.Backoff;
 import org.springframework.retry.annotation.RetryConfiguration;
 import org.springframework.retry.annotation.Retryable;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.support.TransactionSynchronizationManager;
 
 class AdviceOrderTest {
     static class Shop {
@@ -114,5 +120,39 @@ class AdviceOrderTest {
                             .containsExactly(order.getValue()));
         }
         assertThat(LockedProperties.DEFAULT_ORDER).isEqualTo(2147482647);
+    }
+
+    @EnableTransactionManagement(order = Ordered.HIGHEST_PRECEDENCE)
+    static class TransactionsFirst {
+        @Bean
+        DataSourceTransactionManager transactions() {
+            return new DataSourceTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:"));
+        }
+    }
+
+    static class Sales {
+        @Locked(name = "item", fenced = Locked.Fencing.FALSE)
+        @Transactional
+        public boolean sell() {
+            return TransactionSynchronizationManager.isActualTransactionActive()
+                    && HeldLock.current().isPresent();
+        }
+    }
+
+    @Test
+    void locksOutsideATransactionWithTheHighestPrecedence() {
+        LockedContexts.withLocks()
+                .withUserConfiguration(TransactionsFirst.class)
+                .withBean(Sales.class)
+                .run(context -> assertThat(context.getBean(Sales.class).sell()).isTrue());
+    }
+
+    @Test
+    void keepsItsOrderInABeanWithoutTransactions() {
+        lazyShop(2147482646)
+                .withUserConfiguration(TransactionsFirst.class)
+                .run(context -> assertThat(tokensOfTwoTries(context.getBean(Shop.class)))
+                        .hasSize(2)
+                        .doesNotHaveDuplicates());
     }
 }

@@ -180,13 +180,19 @@ class LockedInTransactionTest {
     @Test
     @DisplayName("an aspect order that puts the lock inside the transaction is refused")
     void rejectsAnAdviceOrderThatLocksInsideTheTransaction() {
-        tills().run(context -> assertThatThrownBy(
+        tills().withPropertyValues("reactive-lock.aspect.order=1001").run(context -> assertThatThrownBy(
                         () -> context.getBean(Till.class).both("a").block(PATIENCE))
                 .isInstanceOf(IllegalTransactionStateException.class)
                 .hasMessageContaining("Till.both"));
         tills().withPropertyValues("reactive-lock.aspect.order=999")
                 .run(context -> assertThat(context.getBean(Till.class).both("a").block(PATIENCE))
                         .isTrue());
+    }
+
+    @Test
+    void locksOutsideATransactionWithALowerOrder() {
+        tills().run(context ->
+                assertThat(context.getBean(Till.class).both("a").block(PATIENCE)).isTrue());
     }
 
     @Test
