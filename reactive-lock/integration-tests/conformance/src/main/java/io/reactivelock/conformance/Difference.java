@@ -43,7 +43,6 @@ public enum Difference {
             SPRING_JPA,
             QUARKUS_ORM),
     RETRIES_ADVANCE("Retry", Guarantee.FAILED_ADVANCE, JDBC_WITH_GUARD),
-    MISSING_ROW("Missing row", Guarantee.FAILED_ADVANCE, SPRING_JPA),
     OWN_TRANSACTION(
             "Own transaction",
             Guarantee.LOCK_IN_TRANSACTION,

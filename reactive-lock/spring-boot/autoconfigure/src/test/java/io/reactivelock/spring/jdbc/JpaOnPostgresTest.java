@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.PostgresServer;
@@ -14,6 +15,7 @@ import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.hibernate.CacheMode;
@@ -65,6 +67,23 @@ class JpaOnPostgresTest extends JpaContract {
 
         assertThat(other.queryForList("SELECT resource FROM fencing_guard", String.class))
                 .doesNotContain("item:unfenced");
+    }
+
+    @Test
+    void findReportsALostConnectionInsteadOfAMissingRow() {
+        JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
+        var entities = SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+        TransactionTemplate transaction = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
+        Runnable findInAnOutage = () -> transaction.executeWithoutResult(_ -> {
+            Integer session = sql.queryForObject("SELECT pg_backend_pid()", Integer.class);
+            other.queryForList("SELECT pg_terminate_backend(?, 120000)", session);
+            Optional.ofNullable(entities.find(JpaShop.Stock.class, "lost")).orElseThrow();
+        });
+
+        assertThatThrownBy(() -> sales.insert("lost", findInAnOutage))
+                .isInstanceOfSatisfying(
+                        FencingGuardException.class,
+                        failure -> assertThat(failure.kind()).isEqualTo(FencingGuardException.Kind.TRANSIENT));
     }
 
     @Test
