@@ -1,5 +1,6 @@
 package io.reactivelock.blocking.internal;
 
+import java.lang.reflect.Proxy;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -51,6 +52,19 @@ public final class WrappedBorrow implements AutoCloseable {
         } catch (SQLException | UnsupportedOperationException unknown) {
             return false;
         }
+    }
+
+    /** Implemented by the invocation handler of a fenced connection. */
+    public interface Handler {
+        Connection poolConnection();
+    }
+
+    /** Returns the pool's own connection if the argument is a fenced one, and otherwise the argument. */
+    public static Connection withoutFence(Connection connection) {
+        return Proxy.isProxyClass(connection.getClass())
+                        && Proxy.getInvocationHandler(connection) instanceof Handler handler
+                ? withoutFence(handler.poolConnection())
+                : connection;
     }
 
     /**

@@ -3,6 +3,7 @@ package io.reactivelock.spring.jdbc;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.fencing.FencingGuardException;
@@ -13,6 +14,8 @@ import jakarta.persistence.Entity;
 import jakarta.persistence.EntityManager;
 import jakarta.persistence.EntityManagerFactory;
 import jakarta.persistence.Id;
+import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -28,6 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.postgresql.PGConnection;
 import org.springframework.beans.factory.annotation.Qualifier;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.boot.WebApplicationType;
@@ -84,6 +88,18 @@ class JpaOnPostgresTest extends JpaContract {
                 .isInstanceOfSatisfying(
                         FencingGuardException.class,
                         failure -> assertThat(failure.kind()).isEqualTo(FencingGuardException.Kind.TRANSIENT));
+    }
+
+    @Test
+    void thePoolEvictsAFencedConnection() throws SQLException {
+        HikariDataSource pool = context.getBean(HikariDataSource.class);
+        try (Connection connection = pool.getConnection()) {
+            Connection physical = (Connection) connection.unwrap(PGConnection.class);
+
+            pool.evictConnection(connection);
+
+            Waiting.until("the connection is closed", physical::isClosed);
+        }
     }
 
     @Test
