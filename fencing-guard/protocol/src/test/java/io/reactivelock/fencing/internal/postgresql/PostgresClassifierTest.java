@@ -35,6 +35,7 @@ class PostgresClassifierTest {
             CREATE FUNCTION f() RETURNS int BEGIN ATOMIC SELECT 1; END | WRITE
             CALL sell(1)                                         | PROCEDURE
             /* nightly */ CREATE INDEX CONCURRENTLY ON item (sku) | MAINTENANCE
+            REPACK (CONCURRENTLY) item                           | MAINTENANCE
             REFRESH MATERIALIZED VIEW CONCURRENTLY shelf         | WRITE
             ROLLBACK AND CHAIN                                   | ROLLBACK BEGIN
             ROLLBACK TO SAVEPOINT a                              | SETTING
