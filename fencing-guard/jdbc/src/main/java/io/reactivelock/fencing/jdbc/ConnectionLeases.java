@@ -103,7 +103,7 @@ final class ConnectionLeases {
      * fenced, so that a request that continues on another thread after the release can still load its entities.
      */
     boolean isActive(List<BoundLease> leases) {
-        return !ofThread().isEmpty() || leases.stream().anyMatch(BoundLease::isHeld);
+        return !ofThread().isEmpty() || (!leases.isEmpty() && leases.stream().anyMatch(BoundLease::isHeld));
     }
 
     boolean isActive() {
