@@ -240,7 +240,7 @@ final class LockActivity implements LockObserver {
     static class Registration {
         @Bean
         @ConditionalOnMissingBean
-        LockActivity lockActivity() {
+        LockActivity reactiveLockActivity() {
             return new LockActivity(Schedulers.parallel());
         }
     }

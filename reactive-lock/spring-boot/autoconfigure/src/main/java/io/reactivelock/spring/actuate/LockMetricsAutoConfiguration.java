@@ -26,7 +26,7 @@ import org.springframework.context.annotation.Configuration;
 final class LockMetricsAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
-    LockMetrics lockMetrics(MeterRegistry registry) {
+    LockMetrics reactiveLockMetrics(MeterRegistry registry) {
         return LockMetrics.create(registry);
     }
 
@@ -35,7 +35,7 @@ final class LockMetricsAutoConfiguration {
     static class GuardMetrics {
         @Bean
         @ConditionalOnMissingBean
-        FencingGuardMetrics fencingGuardMetrics(MeterRegistry registry) {
+        FencingGuardMetrics reactiveLockFencingGuardMetrics(MeterRegistry registry) {
             return FencingGuardMetrics.create(registry);
         }
     }

@@ -31,8 +31,8 @@ import org.springframework.context.annotation.Bean;
 @ConditionalOnBean(ObservationRegistry.class)
 final class LockObservationAutoConfiguration {
     @Bean
-    @ConditionalOnMissingBean(name = "lockObservations")
-    LockClientCustomizer lockObservations(
+    @ConditionalOnMissingBean(name = "reactiveLockObservations")
+    LockClientCustomizer reactiveLockObservations(
             ObservationRegistry registry,
             ObjectProvider<LockObservationConvention> convention,
             ObjectProvider<ObservationHandler<?>> handlers,
@@ -52,8 +52,8 @@ final class LockObservationAutoConfiguration {
     /** Denies the timers that Boot creates for observations, because they duplicate {@link LockMetrics}. */
     @Bean
     @ConditionalOnBean(LockMetrics.class)
-    @ConditionalOnMissingBean(name = "lockObservationMeterFilter")
-    static MeterFilter lockObservationMeterFilter() {
+    @ConditionalOnMissingBean(name = "reactiveLockObservationMeterFilter")
+    static MeterFilter reactiveLockObservationMeterFilter() {
         return MeterFilter.deny(meter -> Arrays.stream(LockObservationDocumentation.values())
                 .anyMatch(observed -> meter.getName().startsWith(observed.getName())));
     }

@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Import;
 final class LocksEndpointAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean
-    LocksEndpoint locksEndpoint(
+    LocksEndpoint reactiveLockEndpoint(
             LockActivity activity,
             LockClient locks,
             ObjectProvider<PoolReport> pools,
@@ -46,7 +46,7 @@ final class LocksEndpointAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnBean(LocksEndpoint.class)
     @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
-    LocksEndpoint.WebExtension locksEndpointWebExtension(LocksEndpoint endpoint, LocksEndpointProperties properties) {
+    LocksEndpoint.WebExtension reactiveLockEndpointWebExtension(LocksEndpoint endpoint, LocksEndpointProperties properties) {
         return new LocksEndpoint.WebExtension(endpoint, properties);
     }
 }

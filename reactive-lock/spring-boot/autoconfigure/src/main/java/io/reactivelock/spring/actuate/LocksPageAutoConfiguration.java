@@ -43,7 +43,7 @@ final class LocksPageAutoConfiguration {
     @ConditionalOnSingleCandidate(LockBackend.class)
     @ConditionalOnEnabled("management.endpoint.locks.report-client")
     @Nullable
-    LockReporter lockReporter(ObjectProvider<LockBackend> store, Environment environment) {
+    LockReporter reactiveLockReporter(ObjectProvider<LockBackend> store, Environment environment) {
         LockBackend backend = store.getIfAvailable(); // null if the database does not support locks
         return backend == null
                 ? null
@@ -54,7 +54,7 @@ final class LocksPageAutoConfiguration {
     @Bean
     @ConditionalOnBean({LocksEndpoint.WebExtension.class, EndpointAccessResolver.class})
     @ConditionalOnEnabled("management.endpoint.locks.show-page")
-    LocksPage locksPage(
+    LocksPage reactiveLockPage(
             ObjectProvider<LockOperations> operations,
             LocksEndpoint endpoint,
             LocksEndpointProperties properties,

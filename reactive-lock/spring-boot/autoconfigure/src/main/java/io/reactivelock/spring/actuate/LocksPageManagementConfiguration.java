@@ -23,7 +23,7 @@ final class LocksPageManagementConfiguration {
     @ConditionalOnBean({LocksPage.class, PathMappedEndpoints.class})
     static class OnWebFlux {
         @Bean
-        ReactivePageMapping locksPageMapping(LocksPage page, PathMappedEndpoints endpoints) {
+        ReactivePageMapping reactiveLockPageMapping(LocksPage page, PathMappedEndpoints endpoints) {
             return new ReactivePageMapping(page, endpoints.getPath(LocksEndpoint.ID));
         }
     }
@@ -34,7 +34,7 @@ final class LocksPageManagementConfiguration {
     @ConditionalOnBean({LocksPage.class, PathMappedEndpoints.class})
     static class OnMvc {
         @Bean
-        ServletPageMapping locksPageMapping(LocksPage page, PathMappedEndpoints endpoints) {
+        ServletPageMapping reactiveLockPageMapping(LocksPage page, PathMappedEndpoints endpoints) {
             return new ServletPageMapping(page, endpoints.getPath(LocksEndpoint.ID));
         }
     }

@@ -22,7 +22,7 @@ final class CleanupAgeAutoConfiguration {
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static CleanupAgeCheck fenceCleanupAgeCheck(ConfigurableListableBeanFactory beans) {
+    static CleanupAgeCheck reactiveLockFenceCleanupAgeCheck(ConfigurableListableBeanFactory beans) {
         return new CleanupAgeCheck(beans);
     }
 }

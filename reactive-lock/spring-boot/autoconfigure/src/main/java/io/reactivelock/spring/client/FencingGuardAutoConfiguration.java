@@ -57,7 +57,7 @@ public final class FencingGuardAutoConfiguration {
     @Bean
     @Lazy
     @ConditionalOnMissingBean
-    R2dbcFencingGuard fencingGuard(
+    R2dbcFencingGuard reactiveLockFencingGuard(
             PrimaryR2dbcGuard primary,
             FencingGuardProperties properties,
             ObjectProvider<FencingGuardObserver> observers) {

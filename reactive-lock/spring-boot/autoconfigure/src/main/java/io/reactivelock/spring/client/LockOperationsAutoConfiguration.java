@@ -31,7 +31,7 @@ final class LockOperationsAutoConfiguration {
     @Lazy
     @ConditionalOnMissingBean
     @Nullable
-    LockOperations lockOperations(
+    LockOperations reactiveLockOperations(
             ObjectProvider<LockBackend> store, ObjectProvider<FencingGuard> own, BeanFactory beans) {
         LockBackend backend = store.getIfAvailable();
         if (backend == null || backend.directory().isEmpty()) {

@@ -61,7 +61,7 @@ public final class MySqlLockAutoConfiguration {
     @Bean
     @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
-    MySqlLockBackend lockBackend(
+    MySqlLockBackend reactiveLockBackend(
             ConnectionFactory pool, MySqlLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
         MySqlLockBackend backend =
                 properties.configured(MySqlLockBackend.create(SqlDatabase.MYSQL.requireForLocks(pool)));

@@ -53,7 +53,7 @@ public final class PostgresLockAutoConfiguration {
     @Bean
     @Description("the database of the ConnectionFactory")
     @DependsOnDatabaseInitialization
-    PostgresLockBackend lockBackend(
+    PostgresLockBackend reactiveLockBackend(
             ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
         PostgresLockBackend backend =
                 properties.configured(PostgresLockBackend.create(SqlDatabase.POSTGRESQL.requireForLocks(pool)));

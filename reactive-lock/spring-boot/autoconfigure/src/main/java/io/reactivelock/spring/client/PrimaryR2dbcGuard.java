@@ -26,7 +26,7 @@ import reactor.core.scheduler.Schedulers;
 
 /** The guard of the primary {@link ConnectionFactory}. It is the last database initializer; see {@link Detector}. */
 final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
-    private static final String GUARD_BEAN = "fencingGuard";
+    private static final String GUARD_BEAN = "reactiveLockFencingGuard";
 
     private final Guards guards;
     private final @Nullable StartupException unavailableReason;

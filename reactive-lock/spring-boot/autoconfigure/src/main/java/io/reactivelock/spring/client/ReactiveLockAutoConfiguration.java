@@ -66,14 +66,14 @@ public final class ReactiveLockAutoConfiguration {
 
     @Bean
     @ConditionalOnMissingBean
-    LockProfiles lockProfiles(ReactiveLockProperties properties, Environment environment) {
+    LockProfiles reactiveLockProfiles(ReactiveLockProperties properties, Environment environment) {
         return ProfileRequests.profiles(properties, environment);
     }
 
     @Bean(destroyMethod = "close")
     @ConditionalOnMissingBean
     @ConditionalOnSingleCandidate(LockBackend.class)
-    LockClient lockClient(
+    LockClient reactiveLockClient(
             ConfigurableListableBeanFactory beans,
             ObjectProvider<LockBackend> backend,
             ObjectProvider<MissingStore> missing,
@@ -87,7 +87,7 @@ public final class ReactiveLockAutoConfiguration {
                 .observer(LockObserver.all(observers.orderedStream().toArray(LockObserver[]::new)));
         // A provider records no dependency, so the backend's own resources could close before the client.
         for (String name : beans.getBeanNamesForType(LockBackend.class, false, false)) {
-            beans.registerDependentBean(name, "lockClient");
+            beans.registerDependentBean(name, "reactiveLockClient");
         }
         LockBackend store = backend.getIfAvailable(() -> missing.getObject().backend());
         reportStore(beans, store);
@@ -117,19 +117,19 @@ public final class ReactiveLockAutoConfiguration {
     }
 
     @Bean
-    ShutdownOrder lockClientShutdownOrder(ConfigurableListableBeanFactory beans) {
+    ShutdownOrder reactiveLockClientShutdownOrder(ConfigurableListableBeanFactory beans) {
         return new ShutdownOrder(beans);
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static TestServerVariableFilter lockServerVariables() {
+    static TestServerVariableFilter reactiveLockServerVariables() {
         return new TestServerVariableFilter();
     }
 
     @Bean
     @Role(BeanDefinition.ROLE_INFRASTRUCTURE)
-    static ConfigurationPropertiesBindHandlerAdvisor lockPropertyStripping(Environment environment) {
+    static ConfigurationPropertiesBindHandlerAdvisor reactiveLockPropertyStripping(Environment environment) {
         return parent -> new StrippingBindHandler(parent, environment);
     }
 
@@ -151,7 +151,7 @@ public final class ReactiveLockAutoConfiguration {
     @ConditionalOnClass({R2dbcFencingGuard.class, ConnectionFactory.class})
     static class GuardSchemaCheck {
         @Bean
-        SchemaCheck<R2dbcFencingGuard> guardSchemaCheck(ConfigurableListableBeanFactory beans) {
+        SchemaCheck<R2dbcFencingGuard> reactiveLockGuardSchemaCheck(ConfigurableListableBeanFactory beans) {
             // Deferred, because a mock in the application's test returns null.
             return new SchemaCheck<>(
                     beans,
@@ -164,7 +164,7 @@ public final class ReactiveLockAutoConfiguration {
     @ConditionalOnClass({PostgresLockBackend.class, ConnectionFactory.class})
     static class LockSchemaCheck {
         @Bean
-        SchemaCheck<PostgresLockBackend> lockSchemaCheck(ConfigurableListableBeanFactory beans) {
+        SchemaCheck<PostgresLockBackend> reactiveLockSchemaCheck(ConfigurableListableBeanFactory beans) {
             return SchemaCheck.ofLocks(beans, PostgresLockBackend.class);
         }
     }
@@ -173,7 +173,7 @@ public final class ReactiveLockAutoConfiguration {
     @ConditionalOnClass({MySqlLockBackend.class, ConnectionFactory.class})
     static class MySqlLockSchemaCheck {
         @Bean
-        SchemaCheck<MySqlLockBackend> mySqlLockSchemaCheck(ConfigurableListableBeanFactory beans) {
+        SchemaCheck<MySqlLockBackend> reactiveLockMySqlLockSchemaCheck(ConfigurableListableBeanFactory beans) {
             return SchemaCheck.ofLocks(beans, MySqlLockBackend.class);
         }
     }
@@ -182,7 +182,7 @@ public final class ReactiveLockAutoConfiguration {
     @ConditionalOnClass(JdbcLockBackend.class)
     static class JdbcLockSchemaCheck {
         @Bean
-        SchemaCheck<JdbcLockBackend> jdbcLockSchemaCheck(ConfigurableListableBeanFactory beans) {
+        SchemaCheck<JdbcLockBackend> reactiveLockJdbcLockSchemaCheck(ConfigurableListableBeanFactory beans) {
             return SchemaCheck.ofLocks(beans, JdbcLockBackend.class);
         }
     }
@@ -190,7 +190,7 @@ public final class ReactiveLockAutoConfiguration {
     /** Also warms up a client that the application defines. Declared after the client, which its condition needs. */
     @Bean
     @ConditionalOnSingleCandidate(LockClient.class)
-    LockWarmUp lockWarmUp(LockClient client, ReactiveLockProperties properties, ConfigurableListableBeanFactory beans) {
+    LockWarmUp reactiveLockWarmUp(LockClient client, ReactiveLockProperties properties, ConfigurableListableBeanFactory beans) {
         return new LockWarmUp(client, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
     }
 

@@ -54,7 +54,7 @@ public final class RedisLockAutoConfiguration {
     @ConditionalOnStore(LockStore.REDIS)
     @ConditionalOnMissingBean
     @SuppressWarnings("DoNotCallSuggester") // only Spring calls it
-    LockBackend missingRedisLockBackend() {
+    LockBackend reactiveLockMissingRedisBackend() {
         throw new StartupException(
                 "reactive-lock.store is redis, but the application has no Redis connection factory.",
                 "Enable Boot's DataRedisAutoConfiguration, or set reactive-lock.redis.url=redis://HOST:6379.");
@@ -92,7 +92,7 @@ public final class RedisLockAutoConfiguration {
     static class ByUrl {
         @Bean
         @Description("the Redis of reactive-lock.redis.url")
-        RedisLockBackend lockBackend(ReactiveLockProperties properties) {
+        RedisLockBackend reactiveLockBackend(ReactiveLockProperties properties) {
             String url = String.valueOf(properties.redis().url());
             try {
                 return configured(RedisLockBackend.create(url), properties);
@@ -111,13 +111,13 @@ public final class RedisLockAutoConfiguration {
     @ImportRuntimeHints({LockRedisClient.Hints.class, RedisDetails.Hints.class})
     static class ByApplicationRedis {
         @Bean(destroyMethod = "close")
-        LockRedisClient lockRedisClient(ConfigurableListableBeanFactory beans, Environment environment) {
+        LockRedisClient reactiveLockRedisClient(ConfigurableListableBeanFactory beans, Environment environment) {
             return new LockRedisClient(beans, environment);
         }
 
         @Bean
         @Description("the application's Redis")
-        RedisLockBackend lockBackend(LockRedisClient client, ReactiveLockProperties properties) {
+        RedisLockBackend reactiveLockBackend(LockRedisClient client, ReactiveLockProperties properties) {
             return configured(client.backend(), properties);
         }
     }

@@ -16,7 +16,7 @@ import org.springframework.transaction.interceptor.TransactionInterceptor;
  * would move the lock outside the other aspects of beans that have no transaction.
  */
 final class AdviceOrder {
-    static final String LOCKED = "lockedAdvisor";
+    static final String LOCKED = "reactiveLockAdvisor";
     static final String LEADER_ONLY = "reactiveLockLeaderOnlyAdvisor";
 
     private final BeanFactory beans;

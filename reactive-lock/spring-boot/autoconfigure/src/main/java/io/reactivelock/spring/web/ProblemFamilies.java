@@ -16,13 +16,13 @@ import org.springframework.dao.DataAccessException;
 @Configuration(proxyBeanMethods = false)
 final class ProblemFamilies {
     @Bean
-    ProblemFamily acquireProblems() {
+    ProblemFamily reactiveLockAcquireProblems() {
         return LockProblem::ofLock;
     }
 
     /** Searches the causes, because the framework's own exception wraps the library's. */
     @Bean
-    ProblemFamily staleEntityProblems() {
+    ProblemFamily reactiveLockStaleEntityProblems() {
         return failure -> ProblemFamily.causes(failure).anyMatch(StaleEntityException.class::isInstance)
                 ? StaleEntityException.PROBLEM
                 : null;
@@ -30,13 +30,13 @@ final class ProblemFamilies {
 
     @Bean
     @ConditionalOnClass(FencingException.class)
-    ProblemFamily guardProblems() {
+    ProblemFamily reactiveLockGuardProblems() {
         return GuardProblems::of;
     }
 
     @Bean
     @ConditionalOnClass(DataAccessException.class)
-    ProblemFamily unfencedProblems() {
+    ProblemFamily reactiveLockUnfencedProblems() {
         return failure -> failure instanceof UnfencedWriteException
                 ? LockProblem.notRepeatable(
                         HTTP_INTERNAL_ERROR, "unfenced-write", "A write was rejected. " + LockProblem.USELESS)

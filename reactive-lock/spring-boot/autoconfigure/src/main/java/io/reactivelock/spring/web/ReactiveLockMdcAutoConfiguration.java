@@ -25,7 +25,7 @@ public final class ReactiveLockMdcAutoConfiguration {
     ReactiveLockMdcAutoConfiguration() {}
 
     @Bean
-    LeaseMdcRegistration leaseMdcRegistration() {
+    LeaseMdcRegistration reactiveLockLeaseMdcRegistration() {
         return new LeaseMdcRegistration(ContextRegistry.getInstance());
     }
 

@@ -31,7 +31,7 @@ public final class ReactiveLockWebFluxAutoConfiguration {
 
     @Bean
     @ConditionalOnBean(ServerCodecConfigurer.class)
-    ProblemWriter lockProblemWriter(
+    ProblemWriter reactiveLockProblemWriter(
             ObjectProvider<ProblemFamily> problems, LockWebProperties properties, ServerCodecConfigurer codecs) {
         return new ProblemWriter(problems.orderedStream().toList(), properties, codecs);
     }

@@ -28,7 +28,7 @@ import org.springframework.web.servlet.mvc.method.annotation.RequestMappingHandl
 final class ReactiveLockWebMvcAutoConfiguration {
     @Bean
     @ConditionalOnBean(RequestMappingHandlerAdapter.class)
-    ProblemResolver lockProblemResolver(
+    ProblemResolver reactiveLockProblemResolver(
             ObjectProvider<ProblemFamily> problems,
             LockWebProperties properties,
             ObjectProvider<RequestMappingHandlerAdapter> controllers) {

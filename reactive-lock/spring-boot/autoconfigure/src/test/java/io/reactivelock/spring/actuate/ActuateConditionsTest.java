@@ -103,7 +103,7 @@ class ActuateConditionsTest {
         locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withClassLoader(new FilteredClassLoader(FencingGuardObserver.class))
                 .run(context ->
-                        assertThat(context).hasSingleBean(LockMetrics.class).doesNotHaveBean("fencingGuardMetrics"));
+                        assertThat(context).hasSingleBean(LockMetrics.class).doesNotHaveBean("reactiveLockFencingGuardMetrics"));
     }
 
     @Test
@@ -113,7 +113,7 @@ class ActuateConditionsTest {
                 .withClassLoader(new FilteredClassLoader("io.reactivelock.micrometer"))
                 .run(context -> assertThat(context)
                         .hasNotFailed()
-                        .doesNotHaveBean("lockMetrics")
+                        .doesNotHaveBean("reactiveLockMetrics")
                         .doesNotHaveBean(LockClientCustomizer.class)
                         .hasSingleBean(ReactiveHealthContributor.class));
     }
@@ -134,7 +134,7 @@ class ActuateConditionsTest {
                             .hasObservationWithNameEqualTo(LockObservationDocumentation.HOLD.getName())
                             .that()
                             .hasContextualNameEqualTo("my item:42");
-                    assertThat(context).doesNotHaveBean("lockObservationMeterFilter");
+                    assertThat(context).doesNotHaveBean("reactiveLockObservationMeterFilter");
                 });
     }
 

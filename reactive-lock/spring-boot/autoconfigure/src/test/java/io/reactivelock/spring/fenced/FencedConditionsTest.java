@@ -77,7 +77,7 @@ class FencedConditionsTest {
     void fencesPoolsWithoutSpringData() {
         guarded.withClassLoader(new FilteredClassLoader("org.springframework.data"))
                 .run(context -> {
-                    assertThat(context).hasNotFailed().doesNotHaveBean("fencedRepositories");
+                    assertThat(context).hasNotFailed().doesNotHaveBean("reactiveLockFencedRepositories");
                     assertThat(context).hasSingleBean(ConnectionFactoryPostProcessor.class);
                 });
     }

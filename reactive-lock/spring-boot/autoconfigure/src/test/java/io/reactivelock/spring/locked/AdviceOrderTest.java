@@ -115,7 +115,7 @@ class AdviceOrderTest {
                 .entrySet()) {
             LockedContexts.withoutLocks()
                     .withPropertyValues(order.getKey())
-                    .run(context -> assertThat(List.of(context.getBean("lockedAdvisor", DefaultPointcutAdvisor.class)
+                    .run(context -> assertThat(List.of(context.getBean("reactiveLockAdvisor", DefaultPointcutAdvisor.class)
                                     .getOrder()))
                             .containsExactly(order.getValue()));
         }

@@ -25,8 +25,8 @@ class WebConditionsTest {
     void enablesProblemDetailsByDefault() {
         web.run(context -> assertThat(context)
                 .hasSingleBean(ProblemWriter.class)
-                .hasBean("guardProblems")
-                .hasBean("unfencedProblems"));
+                .hasBean("reactiveLockGuardProblems")
+                .hasBean("reactiveLockUnfencedProblems"));
     }
 
     @Test
@@ -70,9 +70,9 @@ class WebConditionsTest {
                 .run(context -> assertThat(context)
                         .hasNotFailed()
                         .hasSingleBean(ProblemWriter.class)
-                        .hasBean("acquireProblems")
-                        .doesNotHaveBean("guardProblems")
-                        .doesNotHaveBean("unfencedProblems"));
+                        .hasBean("reactiveLockAcquireProblems")
+                        .doesNotHaveBean("reactiveLockGuardProblems")
+                        .doesNotHaveBean("reactiveLockUnfencedProblems"));
     }
 
     @Test

@@ -28,7 +28,7 @@ import org.springframework.context.annotation.Bean;
 class InMemoryLockAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean({LockBackend.class, LockClient.class})
-    InMemoryLockBackend lockBackend() {
+    InMemoryLockBackend reactiveLockBackend() {
         return InMemoryLockBackend.create();
     }
 }
