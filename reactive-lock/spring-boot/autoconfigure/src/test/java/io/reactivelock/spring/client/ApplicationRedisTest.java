@@ -393,7 +393,7 @@ class ApplicationRedisTest {
     @ValueSource(
             strings = {
                 "",
-                "url=redis://there",
+                "url=redis://there:6379",
                 "url=redis://secret@there:1/ database=3 username=other",
                 "url=redis://:a%40b:c@there:1/2?database=5",
                 "url=rediss://me:secret@there:1/2 host=other port=2",
@@ -416,6 +416,14 @@ class ApplicationRedisTest {
                 .run(boots -> withoutSpringData
                         .withPropertyValues(properties)
                         .run(ours -> assertThat(describe(client(ours))).isEqualTo(describe(client(boots)))));
+    }
+
+    @Test
+    @DisplayName("on the default port, if the URL has none")
+    void acceptsAUrlWithoutAPort() {
+        withoutSpringData
+                .withPropertyValues("spring.data.redis.url=redis://there")
+                .run(goTo("there", 6379));
     }
 
     private static Set<String> describe(AbstractRedisClient client) {

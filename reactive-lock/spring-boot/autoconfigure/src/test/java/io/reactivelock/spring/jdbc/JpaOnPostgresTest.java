@@ -1,5 +1,6 @@
 package io.reactivelock.spring.jdbc;
 
+import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -98,7 +99,7 @@ class JpaOnPostgresTest extends JpaContract {
 
             pool.evictConnection(connection);
 
-            Waiting.until("the connection is closed", physical::isClosed);
+            waitUntil("the connection is closed", physical::isClosed);
         }
     }
 

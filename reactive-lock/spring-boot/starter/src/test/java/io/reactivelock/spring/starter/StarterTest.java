@@ -57,6 +57,7 @@ class StarterTest {
     }
 
     @Test
+    @SuppressWarnings("removal") // the starter also supports Boot versions without getTcp
     void locksInAServiceOfDockerCompose() {
         RunningService redis = mock(RunningService.class, RETURNS_DEEP_STUBS);
         when(redis.image()).thenReturn(ImageReference.of("redis:8"));

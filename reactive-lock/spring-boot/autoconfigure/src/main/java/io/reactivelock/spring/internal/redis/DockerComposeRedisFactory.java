@@ -28,6 +28,7 @@ final class DockerComposeRedisFactory extends DockerComposeConnectionDetailsFact
         }
 
         @Override
+        @SuppressWarnings("removal") // getTcp exists only from Boot 4.2 on
         public RedisAddress address() {
             return RedisService.standalone(service.host(), service.ports().get(RedisURI.DEFAULT_REDIS_PORT));
         }

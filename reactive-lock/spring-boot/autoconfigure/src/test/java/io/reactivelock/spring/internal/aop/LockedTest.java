@@ -148,7 +148,7 @@ class LockedTest {
         }
 
         @Locked("item:#{item}")
-        Mono<String> unnamed(Item item) {
+        Mono<String> unnamed(Object item) {
             return leaseName();
         }
 
