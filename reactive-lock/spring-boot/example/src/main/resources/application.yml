@@ -1,6 +1,5 @@
 spring:
   application.name: shop
-  data.redis.repositories.enabled: false
 management.endpoints.web.exposure.include: health,prometheus
 ---
 # Outside production, the application creates its own tables and shows its locks.

@@ -85,6 +85,10 @@ public final class LockKeys {
 
     /** Finds the placeholder of another template language in a constant name, with which all calls share one lock. */
     public static Optional<String> findForeignPlaceholder(String name) {
-        return FOREIGN_PLACEHOLDER.matcher(name).results().map(MatchResult::group).findFirst();
+        return FOREIGN_PLACEHOLDER
+                .matcher(name)
+                .results()
+                .map(MatchResult::group)
+                .findFirst();
     }
 }

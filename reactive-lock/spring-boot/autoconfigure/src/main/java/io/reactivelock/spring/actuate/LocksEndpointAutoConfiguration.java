@@ -46,7 +46,8 @@ final class LocksEndpointAutoConfiguration {
     @ConditionalOnMissingBean
     @ConditionalOnBean(LocksEndpoint.class)
     @ConditionalOnAvailableEndpoint(exposure = EndpointExposure.WEB)
-    LocksEndpoint.WebExtension reactiveLockEndpointWebExtension(LocksEndpoint endpoint, LocksEndpointProperties properties) {
+    LocksEndpoint.WebExtension reactiveLockEndpointWebExtension(
+            LocksEndpoint endpoint, LocksEndpointProperties properties) {
         return new LocksEndpoint.WebExtension(endpoint, properties);
     }
 }

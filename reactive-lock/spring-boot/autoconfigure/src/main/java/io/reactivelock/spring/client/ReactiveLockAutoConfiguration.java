@@ -190,7 +190,8 @@ public final class ReactiveLockAutoConfiguration {
     /** Also warms up a client that the application defines. Declared after the client, which its condition needs. */
     @Bean
     @ConditionalOnSingleCandidate(LockClient.class)
-    LockWarmUp reactiveLockWarmUp(LockClient client, ReactiveLockProperties properties, ConfigurableListableBeanFactory beans) {
+    LockWarmUp reactiveLockWarmUp(
+            LockClient client, ReactiveLockProperties properties, ConfigurableListableBeanFactory beans) {
         return new LockWarmUp(client, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
     }
 

@@ -36,7 +36,9 @@ final class AdviceOrder {
             return;
         }
         for (Object next = bean; next instanceof Advised proxy; next = AopProxyUtils.getSingletonTarget(next)) {
-            movable.stream().filter(beans::containsBean).forEach(name -> move(beans.getBean(name, Advisor.class), proxy));
+            movable.stream()
+                    .filter(beans::containsBean)
+                    .forEach(name -> move(beans.getBean(name, Advisor.class), proxy));
         }
     }
 

@@ -102,8 +102,9 @@ class ActuateConditionsTest {
     void registersNoGuardMetersWithoutTheGuard() {
         locked.withBean(MeterRegistry.class, SimpleMeterRegistry::new)
                 .withClassLoader(new FilteredClassLoader(FencingGuardObserver.class))
-                .run(context ->
-                        assertThat(context).hasSingleBean(LockMetrics.class).doesNotHaveBean("reactiveLockFencingGuardMetrics"));
+                .run(context -> assertThat(context)
+                        .hasSingleBean(LockMetrics.class)
+                        .doesNotHaveBean("reactiveLockFencingGuardMetrics"));
     }
 
     @Test

@@ -247,7 +247,8 @@ class ApplicationRedisTest {
         runner.withBean(LettuceConnectionFactory.class, () -> new LettuceConnectionFactory(servers))
                 .run(refused("static list of a master and its replicas", "spring.data.redis.sentinel"));
         for (ApplicationContextRunner any :
-                new ApplicationContextRunner[] {runner, withoutSpringData, withoutLettuce(ApplicationRedisTest::unknown)}) {
+                new ApplicationContextRunner[] {runner, withoutSpringData, withoutLettuce(ApplicationRedisTest::unknown)
+                }) {
             any.withPropertyValues("spring.data.redis.masterreplica.nodes=one:1,two:2")
                     .run(refused("static list of a master and its replicas", "spring.data.redis.sentinel"));
         }
@@ -431,7 +432,8 @@ class ApplicationRedisTest {
         parts.add("connects in " + client.getOptions().getSocketOptions().getConnectTimeout());
         if (client.getOptions() instanceof ClusterClientOptions cluster) {
             var refresh = cluster.getTopologyRefreshOptions();
-            parts.add(cluster.getMaxRedirects() + " " + refresh.getRefreshPeriod() + refresh.useDynamicRefreshSources());
+            parts.add(
+                    cluster.getMaxRedirects() + " " + refresh.getRefreshPeriod() + refresh.useDynamicRefreshSources());
             ((Iterable<?>) Objects.requireNonNull(ReflectionTestUtils.getField(client, "initialUris")))
                     .forEach(node -> parts.add(describe((RedisURI) node)));
         } else {

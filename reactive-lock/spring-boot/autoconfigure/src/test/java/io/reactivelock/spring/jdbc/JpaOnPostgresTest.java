@@ -19,7 +19,6 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
 import javax.sql.DataSource;
 import org.hibernate.CacheMode;
@@ -77,12 +76,13 @@ class JpaOnPostgresTest extends JpaContract {
     @Test
     void findReportsALostConnectionInsteadOfAMissingRow() {
         JdbcTemplate sql = new JdbcTemplate(context.getBean(DataSource.class));
-        var entities = SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
+        var entities =
+                SharedEntityManagerCreator.createSharedEntityManager(context.getBean(EntityManagerFactory.class));
         TransactionTemplate transaction = new TransactionTemplate(context.getBean(JpaTransactionManager.class));
         Runnable findInAnOutage = () -> transaction.executeWithoutResult(_ -> {
             Integer session = sql.queryForObject("SELECT pg_backend_pid()", Integer.class);
             other.queryForList("SELECT pg_terminate_backend(?, 120000)", session);
-            Optional.ofNullable(entities.find(JpaShop.Stock.class, "lost")).orElseThrow();
+            assertThat(entities.find(JpaShop.Stock.class, "lost")).isNotNull();
         });
 
         assertThatThrownBy(() -> sales.insert("lost", findInAnOutage))

@@ -115,8 +115,9 @@ class AdviceOrderTest {
                 .entrySet()) {
             LockedContexts.withoutLocks()
                     .withPropertyValues(order.getKey())
-                    .run(context -> assertThat(List.of(context.getBean("reactiveLockAdvisor", DefaultPointcutAdvisor.class)
-                                    .getOrder()))
+                    .run(context -> assertThat(
+                                    List.of(context.getBean("reactiveLockAdvisor", DefaultPointcutAdvisor.class)
+                                            .getOrder()))
                             .containsExactly(order.getValue()));
         }
         assertThat(LockedProperties.DEFAULT_ORDER).isEqualTo(2147482647);

@@ -100,7 +100,8 @@ final class ApplicationRedis {
         preferIfAny(all, name -> all.get(name) instanceof LettuceConnectionFactory);
         preferIfAny(all, name -> is(name, BeanDefinition::isPrimary));
         // Boot adds its own factory next to an application's reactive one. Without an address, it uses localhost.
-        boolean hasAddress = settings.address().isSet() || beans.getBeanNamesForType(RedisConfiguration.class).length > 0;
+        boolean hasAddress =
+                settings.address().isSet() || beans.getBeanNamesForType(RedisConfiguration.class).length > 0;
         preferIfAny(all, name -> is(name, this::isMadeByBoot) == hasAddress);
         return all;
     }

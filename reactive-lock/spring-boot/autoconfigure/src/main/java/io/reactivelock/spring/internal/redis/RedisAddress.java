@@ -106,7 +106,9 @@ record RedisAddress(
     private static URI parse(String text) {
         try {
             URI uri = new URI(text);
-            if (text.matches("rediss?:.*") && uri.getHost() != null && uri.getPath().matches("(/\\d*)?")) {
+            if (text.matches("rediss?:.*")
+                    && uri.getHost() != null
+                    && uri.getPath().matches("(/\\d*)?")) {
                 return uri;
             }
         } catch (URISyntaxException _) {

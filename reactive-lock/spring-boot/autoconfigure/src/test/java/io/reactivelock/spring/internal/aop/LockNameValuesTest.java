@@ -131,7 +131,8 @@ public class LockNameValuesTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"item:#sku", "item:#id", "#id", "item:$sku", "item:%s", "%1$s:a", "a-%05d", "a:{}", "a:{0}"})
+    @ValueSource(
+            strings = {"item:#sku", "item:#id", "#id", "item:$sku", "item:%s", "%1$s:a", "a-%05d", "a:{}", "a:{0}"})
     void rejectsAPlaceholderOfAnotherSyntax(String text) {
         assertThatIllegalArgumentException()
                 .isThrownBy(() -> parse(text, BOOK))

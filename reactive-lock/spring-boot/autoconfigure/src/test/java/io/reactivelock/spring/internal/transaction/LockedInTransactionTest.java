@@ -180,10 +180,11 @@ class LockedInTransactionTest {
     @Test
     @DisplayName("an aspect order that puts the lock inside the transaction is refused")
     void rejectsAnAdviceOrderThatLocksInsideTheTransaction() {
-        tills().withPropertyValues("reactive-lock.aspect.order=1001").run(context -> assertThatThrownBy(
-                        () -> context.getBean(Till.class).both("a").block(PATIENCE))
-                .isInstanceOf(IllegalTransactionStateException.class)
-                .hasMessageContaining("Till.both"));
+        tills().withPropertyValues("reactive-lock.aspect.order=1001")
+                .run(context -> assertThatThrownBy(
+                                () -> context.getBean(Till.class).both("a").block(PATIENCE))
+                        .isInstanceOf(IllegalTransactionStateException.class)
+                        .hasMessageContaining("Till.both"));
         tills().withPropertyValues("reactive-lock.aspect.order=999")
                 .run(context -> assertThat(context.getBean(Till.class).both("a").block(PATIENCE))
                         .isTrue());
@@ -191,8 +192,8 @@ class LockedInTransactionTest {
 
     @Test
     void locksOutsideATransactionWithALowerOrder() {
-        tills().run(context ->
-                assertThat(context.getBean(Till.class).both("a").block(PATIENCE)).isTrue());
+        tills().run(context -> assertThat(context.getBean(Till.class).both("a").block(PATIENCE))
+                .isTrue());
     }
 
     @Test
