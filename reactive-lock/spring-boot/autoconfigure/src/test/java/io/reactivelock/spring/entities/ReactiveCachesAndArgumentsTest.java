@@ -20,10 +20,12 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -36,11 +38,13 @@ import org.springframework.data.relational.core.query.Criteria;
 import org.springframework.data.relational.core.query.Query;
 import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.transaction.reactive.TransactionalOperator;
+import org.springframework.util.Assert;
 import org.springframework.web.reactive.function.server.RouterFunction;
 import org.springframework.web.reactive.function.server.RouterFunctions;
 import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
 
 /** Neither a cache nor an argument of Spring Data R2DBC gives a reactive holder an outdated row to save. */
 @Tag("long")
@@ -122,9 +126,21 @@ class ReactiveCachesAndArgumentsTest {
     @EnableAutoConfiguration(
             excludeName = "org.springframework.boot.data.redis.autoconfigure.DataRedisAutoConfiguration")
     static class Beans {
+        /** Like a Redis cache, these caches cannot evict a value immediately on an event loop. */
         @Bean
         CacheManager caches() {
-            return new ConcurrentMapCacheManager();
+            return new ConcurrentMapCacheManager() {
+                @Override
+                protected Cache createConcurrentMapCache(String name) {
+                    return new ConcurrentMapCache(name) {
+                        @Override
+                        public boolean evictIfPresent(Object key) {
+                            Assert.state(!Schedulers.isInNonBlockingThread(), "An eviction blocks the event loop");
+                            return super.evictIfPresent(key);
+                        }
+                    };
+                }
+            };
         }
 
         /** Reads the item twice, and sells both copies. */
