@@ -180,6 +180,12 @@ class BlockingCachesAndArgumentsTest {
             return factory;
         }
 
+        /** Has a factory of its own, which is not a bean. */
+        @Bean
+        SqlSessionTemplate template(DataSource pool) throws Exception {
+            return new SqlSessionTemplate(myBatis(pool).getObject());
+        }
+
         @Bean
         @Primary
         CacheManager first() {
@@ -256,6 +262,14 @@ class BlockingCachesAndArgumentsTest {
         factory.getConfiguration().addMapper(Items.class);
 
         assertOnlyFencedHoldersMiss(outdated(new SqlSessionTemplate(factory).getMapper(Items.class)::sold));
+    }
+
+    @Test
+    void aHolderMissesTheMapperCacheOfATemplate() {
+        SqlSessionTemplate template = context.getBean(SqlSessionTemplate.class);
+        template.getConfiguration().addMapper(Items.class);
+
+        assertOnlyFencedHoldersMiss(outdated(template.getMapper(Items.class)::sold));
     }
 
     @Test
