@@ -2,18 +2,19 @@ package io.reactivelock.spring.locked;
 
 import static io.reactivelock.spring.locked.ValueTracker.BEAN;
 import static io.reactivelock.spring.locked.ValueTracker.UNKNOWN;
-import static org.springframework.asm.Opcodes.ACC_ABSTRACT;
-import static org.springframework.asm.Opcodes.ACC_BRIDGE;
-import static org.springframework.asm.Opcodes.ACC_FINAL;
-import static org.springframework.asm.Opcodes.ACC_INTERFACE;
-import static org.springframework.asm.Opcodes.ACC_PRIVATE;
-import static org.springframework.asm.Opcodes.ACC_PROTECTED;
-import static org.springframework.asm.Opcodes.ACC_STATIC;
-import static org.springframework.asm.Opcodes.ACC_SYNTHETIC;
+import static java.lang.classfile.ClassFile.ACC_ABSTRACT;
+import static java.lang.classfile.ClassFile.ACC_BRIDGE;
+import static java.lang.classfile.ClassFile.ACC_FINAL;
+import static java.lang.classfile.ClassFile.ACC_PRIVATE;
+import static java.lang.classfile.ClassFile.ACC_PROTECTED;
+import static java.lang.classfile.ClassFile.ACC_STATIC;
+import static java.lang.classfile.ClassFile.ACC_SYNTHETIC;
 
-import java.io.IOException;
-import java.io.InputStream;
-import java.io.UncheckedIOException;
+import io.reactivelock.shared.internal.bytecode.ClassFiles;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.MethodModel;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.AccessFlag;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -26,11 +27,6 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 import org.springframework.util.ClassUtils;
 
 /**
@@ -52,28 +48,32 @@ final class SelfCalls {
     /** @param arguments for each argument, the position of the entry's parameter that it is, or a negative number */
     record Call(String entry, String callee, List<Integer> arguments) {}
 
-    private record Code(ClassReader file, String method, int access) {
+    private record Code(ClassModel file, MethodModel model) {
         boolean has(int modifiers) {
-            return (access & modifiers) != 0;
+            return (model.flags().flagsMask() & modifiers) != 0;
         }
 
-        String descriptor() {
-            return method.substring(method.indexOf('('));
+        String owner() {
+            return file.thisClass().asInternalName();
+        }
+
+        String method() {
+            return ClassFiles.signature(model);
         }
     }
 
     private SelfCalls(Class<?> bean) {
         this.bean = bean;
         for (Class<?> type = bean; type != null; type = type.getSuperclass()) {
-            hierarchy.add(Type.getInternalName(type));
+            hierarchy.add(ClassFiles.internalName(type));
         }
         addInterfaces(ClassUtils.getAllInterfacesForClassAsSet(bean));
     }
 
     private void addInterfaces(Iterable<Class<?>> types) {
         for (Class<?> type : types) {
-            hierarchy.remove(Type.getInternalName(type)); // it must follow each of its subtypes
-            hierarchy.add(Type.getInternalName(type));
+            hierarchy.remove(ClassFiles.internalName(type)); // it must follow each of its subtypes
+            hierarchy.add(ClassFiles.internalName(type));
             addInterfaces(List.of(type.getInterfaces()));
         }
     }
@@ -94,8 +94,8 @@ final class SelfCalls {
      * method of the JDK or Spring, such as {@code Consumer.andThen}, is inherited whether or not anybody calls it.
      */
     private boolean isEntry(Code code, boolean isSubclassed) {
-        boolean isLibraryDefault = (code.file().getAccess() & ACC_INTERFACE) != 0
-                && code.file().getClassName().matches("(java|org/springframework)/.*");
+        boolean isLibraryDefault = code.file().flags().has(AccessFlag.INTERFACE)
+                && code.owner().matches("(java|org/springframework)/.*");
         return !isLibraryDefault
                 && !(isSubclassed && code.has(ACC_FINAL) && !code.has(ACC_PRIVATE))
                 && !(code.has(ACC_PRIVATE | ACC_PROTECTED) && called.contains(code));
@@ -113,7 +113,7 @@ final class SelfCalls {
     private boolean isOverridden(Code code) {
         String name = code.method().substring(0, code.method().indexOf('(') + 1);
         return hierarchy.stream()
-                .takeWhile(type -> !type.equals(code.file().getClassName()))
+                .takeWhile(type -> !type.equals(code.owner()))
                 .map(this::methodsOf)
                 .anyMatch(methods -> methods.containsKey(code.method())
                         && methods.values().stream()
@@ -137,39 +137,11 @@ final class SelfCalls {
 
     private Map<String, Code> read(String type) {
         Map<String, Code> methods = new LinkedHashMap<>();
-        try (InputStream bytes =
-                type.equals("java/lang/Object") ? null : bean.getResourceAsStream("/" + type + ".class")) {
-            if (bytes != null) {
-                ClassReader file = new ClassReader(bytes);
-                visit(file, (method, access) -> {
-                    methods.put(method, new Code(file, method, access));
-                    return null;
-                });
-            }
-        } catch (IOException e) {
-            throw new UncheckedIOException("Cannot check " + bean.getName() + " for calls through 'this'", e);
+        if (!type.equals("java/lang/Object")) {
+            ClassFiles.read(type, bean).ifPresent(file -> file.methods()
+                    .forEach(method -> methods.put(ClassFiles.signature(method), new Code(file, method))));
         }
         return methods;
-    }
-
-    private interface Visitors {
-        @Nullable
-        MethodVisitor of(String method, int access);
-    }
-
-    private static void visit(ClassReader file, Visitors visitors) {
-        ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-            @Override
-            public @Nullable MethodVisitor visitMethod(
-                    int access,
-                    String name,
-                    String descriptor,
-                    @Nullable String signature,
-                    String @Nullable [] thrown) {
-                return visitors.of(name + descriptor, access);
-            }
-        };
-        file.accept(methods, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
     }
 
     /** The search from one entry. */
@@ -183,7 +155,7 @@ final class SelfCalls {
         }
 
         List<Call> calls() {
-            int count = Type.getArgumentTypes(entry.descriptor()).length;
+            int count = entry.model().methodTypeSymbol().parameterCount();
             enter(
                     entry,
                     IntStream.range(-1, count).mapToObj(i -> i < 0 ? BEAN : i).toList());
@@ -192,14 +164,14 @@ final class SelfCalls {
 
         private void enter(Code code, List<Integer> operands) {
             if (visited.add(List.of(code, operands))) {
-                ValueTracker tracker = new ValueTracker(this, code.descriptor(), operands);
-                visit(code.file(), (method, access) -> method.equals(code.method()) ? tracker : null);
+                ValueTracker tracker = new ValueTracker(this, code.model().methodTypeSymbol(), operands);
+                code.model().code().ifPresent(body -> body.forEach(tracker::track));
             }
         }
 
         @Override
-        public boolean holdsBean(String field, Type type) {
-            return field.startsWith("this$") && hierarchy.contains(type.getInternalName());
+        public boolean holdsBean(String field, String type) {
+            return field.startsWith("this$") && hierarchy.contains(type);
         }
 
         /** The methods of an inner class count as a part of the method that creates it. */
@@ -207,7 +179,7 @@ final class SelfCalls {
         public void onNew(String type) {
             if (isNested(type)) {
                 for (Code code : methodsOf(type).values()) {
-                    int count = Type.getArgumentTypes(code.descriptor()).length + (code.has(ACC_STATIC) ? 0 : 1);
+                    int count = code.model().methodTypeSymbol().parameterCount() + (code.has(ACC_STATIC) ? 0 : 1);
                     enter(code, Collections.nCopies(count, UNKNOWN));
                 }
             }
@@ -215,7 +187,7 @@ final class SelfCalls {
 
         @Override
         public void onCall(String owner, String method, boolean isVirtual, List<Integer> operands) {
-            int count = Type.getArgumentTypes(method.substring(method.indexOf('('))).length;
+            int count = MethodTypeDesc.ofDescriptor(method.substring(method.indexOf('('))).parameterCount();
             boolean isOnBean = operands.size() > count && operands.get(0) == BEAN;
             if (!isOnBean && !operands.contains(BEAN) && !isNested(owner)) {
                 return;

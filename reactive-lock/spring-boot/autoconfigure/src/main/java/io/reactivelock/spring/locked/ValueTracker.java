@@ -1,17 +1,44 @@
 package io.reactivelock.spring.locked;
 
+import io.reactivelock.shared.internal.bytecode.ClassFiles;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.Label;
+import java.lang.classfile.Opcode;
+import java.lang.classfile.TypeKind;
+import java.lang.classfile.instruction.ArrayLoadInstruction;
+import java.lang.classfile.instruction.ArrayStoreInstruction;
+import java.lang.classfile.instruction.BranchInstruction;
+import java.lang.classfile.instruction.ConstantInstruction;
+import java.lang.classfile.instruction.ConvertInstruction;
+import java.lang.classfile.instruction.ExceptionCatch;
+import java.lang.classfile.instruction.FieldInstruction;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.classfile.instruction.LabelTarget;
+import java.lang.classfile.instruction.LoadInstruction;
+import java.lang.classfile.instruction.LookupSwitchInstruction;
+import java.lang.classfile.instruction.MonitorInstruction;
+import java.lang.classfile.instruction.NewMultiArrayInstruction;
+import java.lang.classfile.instruction.NewObjectInstruction;
+import java.lang.classfile.instruction.NewPrimitiveArrayInstruction;
+import java.lang.classfile.instruction.NewReferenceArrayInstruction;
+import java.lang.classfile.instruction.OperatorInstruction;
+import java.lang.classfile.instruction.ReturnInstruction;
+import java.lang.classfile.instruction.StackInstruction;
+import java.lang.classfile.instruction.StoreInstruction;
+import java.lang.classfile.instruction.SwitchCase;
+import java.lang.classfile.instruction.TableSwitchInstruction;
+import java.lang.classfile.instruction.ThrowInstruction;
+import java.lang.classfile.instruction.TypeCheckInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.constant.DirectMethodHandleDesc.Kind;
+import java.lang.constant.MethodTypeDesc;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
-import org.springframework.asm.Handle;
-import org.springframework.asm.Label;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.Opcodes;
-import org.springframework.asm.SpringAsmInfo;
-import org.springframework.asm.Type;
 
 /**
  * Follows the bean and the parameters of an entry through the variables and the operand stack of one method, and
@@ -19,12 +46,13 @@ import org.springframework.asm.Type;
  * JVM, a long or a double takes two slots. It reads the code once, from top to bottom, and keeps only what all branches
  * agree on.
  */
-final class ValueTracker extends MethodVisitor implements Opcodes {
+final class ValueTracker {
     static final int UNKNOWN = -1;
     static final int BEAN = -2;
 
+    /** Receives classes by their internal names. */
     interface Listener {
-        boolean holdsBean(String field, Type type);
+        boolean holdsBean(String field, String type);
 
         void onNew(String type);
 
@@ -58,143 +86,130 @@ final class ValueTracker extends MethodVisitor implements Opcodes {
     private Frame frame = new Frame(new HashMap<>(), new ArrayList<>());
     private boolean fallsThrough = true;
 
-    ValueTracker(Listener listener, String descriptor, List<Integer> operands) {
-        super(SpringAsmInfo.ASM_VERSION);
+    ValueTracker(Listener listener, MethodTypeDesc type, List<Integer> operands) {
         this.listener = listener;
-        Type[] parameters = Type.getArgumentTypes(descriptor);
-        int receivers = operands.size() - parameters.length;
+        int receivers = operands.size() - type.parameterCount();
         int slot = 0;
         for (int i = 0; i < operands.size(); i++) {
             frame.locals().put(slot, operands.get(i));
-            slot += i < receivers ? 1 : parameters[i - receivers].getSize();
+            slot += i < receivers ? 1 : slots(type.parameterType(i - receivers));
+        }
+    }
+
+    void track(CodeElement element) {
+        switch (element) {
+            case InvokeInstruction call -> invoke(call);
+            case InvokeDynamicInstruction call -> invokeDynamic(call);
+            case LoadInstruction load ->
+                push(frame.locals().getOrDefault(load.slot(), UNKNOWN), load.typeKind().slotSize());
+            case StoreInstruction store -> frame.locals().put(store.slot(), pop(store.typeKind().slotSize()));
+            case FieldInstruction field -> access(field);
+            case NewObjectInstruction created -> {
+                listener.onNew(created.className().asInternalName());
+                replace(0, 1);
+            }
+            case NewPrimitiveArrayInstruction _, NewReferenceArrayInstruction _ -> replace(1, 1);
+            case NewMultiArrayInstruction array -> replace(array.dimensions(), 1);
+            case ArrayLoadInstruction load -> replace(2, load.typeKind().slotSize());
+            case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
+            case TypeCheckInstruction check when check.opcode() == Opcode.INSTANCEOF -> replace(1, 1);
+            case ConstantInstruction constant -> replace(0, constant.typeKind().slotSize());
+            case ConvertInstruction cast -> replace(cast.fromType().slotSize(), cast.toType().slotSize());
+            case OperatorInstruction operator -> compute(operator);
+            case StackInstruction change -> rearrange(change.opcode());
+            case MonitorInstruction _ -> pop(1);
+            case BranchInstruction branch -> branch(branch);
+            case TableSwitchInstruction table -> select(table.cases(), table.defaultTarget());
+            case LookupSwitchInstruction lookup -> select(lookup.cases(), lookup.defaultTarget());
+            case ReturnInstruction _, ThrowInstruction _ -> fallsThrough = false;
+            case ExceptionCatch block ->
+                handlers.computeIfAbsent(block.tryStart(), _ -> new ArrayList<>()).add(block.handler());
+            case LabelTarget target -> arriveAt(target.label());
+            default -> {}
         }
     }
 
     // Calls
 
-    @Override
-    public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-        List<Integer> operands = popArguments(descriptor);
-        if (opcode != INVOKESTATIC) {
-            operands.add(0, pop(1));
+    private void invoke(InvokeInstruction call) {
+        List<Integer> operands = popArguments(call.typeSymbol());
+        if (call.opcode() != Opcode.INVOKESTATIC) {
+            operands.addFirst(pop(1));
         }
-        push(UNKNOWN, Type.getReturnType(descriptor).getSize());
-        listener.onCall(owner, name + descriptor, opcode != INVOKESPECIAL, operands);
+        push(UNKNOWN, slots(call.typeSymbol().returnType()));
+        boolean isVirtual = call.opcode() != Opcode.INVOKESPECIAL;
+        listener.onCall(call.owner().asInternalName(), ClassFiles.signature(call), isVirtual, operands);
     }
 
-    @Override
-    public void visitInvokeDynamicInsn(String name, String descriptor, Handle factory, Object... arguments) {
-        List<Integer> operands = popArguments(descriptor);
-        push(UNKNOWN, Type.getReturnType(descriptor).getSize());
-        if (factory.getOwner().equals("java/lang/invoke/LambdaMetafactory") && arguments[1] instanceof Handle target) {
-            int count = Type.getArgumentTypes(target.getDesc()).length + (target.getTag() == H_INVOKESTATIC ? 0 : 1);
-            operands.addAll(
-                    target.getTag() == H_NEWINVOKESPECIAL ? 0 : operands.size(),
-                    Collections.nCopies(count - operands.size(), UNKNOWN));
+    private void invokeDynamic(InvokeDynamicInstruction call) {
+        List<Integer> operands = popArguments(call.typeSymbol());
+        push(UNKNOWN, slots(call.typeSymbol().returnType()));
+        if (internalName(call.bootstrapMethod().owner()).equals("java/lang/invoke/LambdaMetafactory")
+                && call.bootstrapArgs().get(1) instanceof DirectMethodHandleDesc target) {
+            boolean isConstructor = target.kind() == Kind.CONSTRUCTOR;
+            int count = target.invocationType().parameterCount() + (isConstructor ? 1 : 0);
+            operands.addAll(isConstructor ? 0 : operands.size(), Collections.nCopies(count - operands.size(), UNKNOWN));
             listener.onCall(
-                    target.getOwner(),
-                    target.getName() + target.getDesc(),
-                    target.getTag() != H_INVOKESPECIAL,
+                    internalName(target.owner()),
+                    target.methodName() + target.lookupDescriptor(),
+                    target.kind() != Kind.SPECIAL && target.kind() != Kind.INTERFACE_SPECIAL,
                     operands);
         }
     }
 
-    private List<Integer> popArguments(String descriptor) {
-        Type[] types = Type.getArgumentTypes(descriptor);
+    private List<Integer> popArguments(MethodTypeDesc type) {
         List<Integer> values = new ArrayList<>();
-        for (int i = types.length - 1; i >= 0; i--) {
-            values.add(0, pop(types[i].getSize()));
-        }
+        type.parameterList().reversed().forEach(parameter -> values.addFirst(pop(slots(parameter))));
         return values;
+    }
+
+    private static int slots(ClassDesc type) {
+        return TypeKind.from(type).slotSize();
+    }
+
+    private static String internalName(ClassDesc type) {
+        String descriptor = type.descriptorString();
+        return type.isClassOrInterface() ? descriptor.substring(1, descriptor.length() - 1) : descriptor;
     }
 
     // Values
 
-    @Override
-    public void visitVarInsn(int opcode, int slot) {
-        int size = opcode == LLOAD || opcode == DLOAD || opcode == LSTORE || opcode == DSTORE ? 2 : 1;
-        if (opcode <= ALOAD) {
-            push(frame.locals().getOrDefault(slot, UNKNOWN), size);
-        } else {
-            frame.locals().put(slot, pop(size));
-        }
-    }
-
-    @Override
-    public void visitFieldInsn(int opcode, String owner, String name, String descriptor) {
-        Type type = Type.getType(descriptor);
-        int stored = pop(opcode == PUTFIELD || opcode == PUTSTATIC ? type.getSize() : 0);
-        pop(opcode >= GETFIELD ? 1 : 0);
-        if (opcode == GETFIELD || opcode == GETSTATIC) {
-            push(listener.holdsBean(name, type) ? BEAN : saved.getOrDefault(name, UNKNOWN), type.getSize());
+    private void access(FieldInstruction field) {
+        Opcode opcode = field.opcode();
+        String name = field.name().stringValue();
+        int size = slots(field.typeSymbol());
+        boolean isRead = opcode == Opcode.GETFIELD || opcode == Opcode.GETSTATIC;
+        int stored = pop(isRead ? 0 : size);
+        pop(opcode == Opcode.GETFIELD || opcode == Opcode.PUTFIELD ? 1 : 0);
+        if (isRead) {
+            boolean isBean = listener.holdsBean(name, internalName(field.typeSymbol()));
+            push(isBean ? BEAN : saved.getOrDefault(name, UNKNOWN), size);
         } else if (name.matches("[LIJ]\\$\\d+")) {
             saved.put(name, stored);
         }
     }
 
-    @Override
-    public void visitTypeInsn(int opcode, String type) {
-        if (opcode == NEW) {
-            listener.onNew(type);
-            replace(0, 1);
-        } else if (opcode != CHECKCAST) {
-            replace(1, 1);
+    private void compute(OperatorInstruction operator) {
+        int size = operator.typeKind().slotSize();
+        switch (operator.opcode()) {
+            case ARRAYLENGTH, INEG, LNEG, FNEG, DNEG -> replace(size, size);
+            case LSHL, LSHR, LUSHR -> replace(size + 1, size);
+            case LCMP, DCMPL, DCMPG -> replace(2 * size, 1);
+            default -> replace(2 * size, size);
         }
     }
 
-    @Override
-    public void visitIntInsn(int opcode, int operand) {
-        replace(opcode == NEWARRAY ? 1 : 0, 1);
-    }
-
-    @Override
-    public void visitLdcInsn(Object value) {
-        replace(0, value instanceof Long || value instanceof Double ? 2 : 1);
-    }
-
-    @Override
-    public void visitMultiANewArrayInsn(String descriptor, int dimensions) {
-        replace(dimensions, 1);
-    }
-
-    @Override
-    public void visitInsn(int opcode) {
-        if (opcode >= DUP && opcode <= DUP2_X2) {
-            duplicate((opcode - DUP) / 3 + 1, (opcode - DUP) % 3);
-        } else if (opcode == SWAP) {
-            duplicate(1, 1);
-            pop(1);
-        } else if ((opcode >= IRETURN && opcode <= RETURN) || opcode == ATHROW) {
-            fallsThrough = false;
-        } else if (opcode >= IADD && opcode <= LXOR) {
-            int size = opcode % 2 + 1; // the odd opcodes are those for long and double
-            boolean isUnary = opcode >= INEG && opcode <= DNEG;
-            boolean isShift = opcode >= ISHL && opcode <= LUSHR;
-            replace(size + (isUnary ? 0 : isShift ? 1 : size), size);
-        } else {
-            switch (opcode) {
-                case NOP -> {}
-                case ACONST_NULL,
-                        ICONST_M1,
-                        ICONST_0,
-                        ICONST_1,
-                        ICONST_2,
-                        ICONST_3,
-                        ICONST_4,
-                        ICONST_5,
-                        FCONST_0,
-                        FCONST_1,
-                        FCONST_2 -> replace(0, 1);
-                case LCONST_0, LCONST_1, DCONST_0, DCONST_1 -> replace(0, 2);
-                case POP, MONITORENTER, MONITOREXIT -> replace(1, 0);
-                case POP2 -> replace(2, 0);
-                case I2L, I2D, F2L, F2D -> replace(1, 2);
-                case IALOAD, FALOAD, AALOAD, BALOAD, CALOAD, SALOAD, L2I, L2F, D2I, D2F, FCMPL, FCMPG -> replace(2, 1);
-                case LALOAD, DALOAD, L2D, D2L -> replace(2, 2);
-                case IASTORE, FASTORE, AASTORE, BASTORE, CASTORE, SASTORE -> replace(3, 0);
-                case LASTORE, DASTORE -> replace(4, 0);
-                case LCMP, DCMPL, DCMPG -> replace(4, 1);
-                default -> replace(1, 1);
+    private void rearrange(Opcode opcode) {
+        switch (opcode) {
+            case POP -> pop(1);
+            case POP2 -> pop(2);
+            case SWAP -> {
+                duplicate(1, 1);
+                pop(1);
+            }
+            default -> {
+                int form = opcode.bytecode() - Opcode.DUP.bytecode(); // DUP, DUP_X1, DUP_X2, and the same for DUP2
+                duplicate(form / 3 + 1, form % 3);
             }
         }
     }
@@ -231,31 +246,25 @@ final class ValueTracker extends MethodVisitor implements Opcodes {
 
     // Branches
 
-    @Override
-    public void visitJumpInsn(int opcode, Label target) {
-        pop(opcode >= IF_ICMPEQ && opcode <= IF_ACMPNE ? 2 : opcode == GOTO ? 0 : 1);
-        jumps.merge(target, frame.copy(), Frame::retainCommon);
-        fallsThrough = opcode != GOTO;
+    private void branch(BranchInstruction branch) {
+        String name = branch.opcode().name();
+        fallsThrough = name.startsWith("IF");
+        pop(name.contains("CMP") ? 2 : fallsThrough ? 1 : 0);
+        jumpTo(branch.target());
     }
 
-    @Override
-    public void visitTableSwitchInsn(int min, int max, Label otherwise, Label... cases) {
-        visitLookupSwitchInsn(otherwise, new int[0], cases);
-    }
-
-    @Override
-    public void visitLookupSwitchInsn(Label otherwise, int[] keys, Label[] cases) {
+    private void select(List<SwitchCase> cases, Label otherwise) {
         pop(1);
-        Stream.concat(Stream.of(otherwise), Stream.of(cases)).forEach(target -> visitJumpInsn(GOTO, target));
+        cases.forEach(each -> jumpTo(each.target()));
+        jumpTo(otherwise);
+        fallsThrough = false;
     }
 
-    @Override
-    public void visitTryCatchBlock(Label start, Label end, Label handler, String type) {
-        handlers.computeIfAbsent(start, label -> new ArrayList<>()).add(handler);
+    private void jumpTo(Label target) {
+        jumps.merge(target, frame.copy(), Frame::retainCommon);
     }
 
-    @Override
-    public void visitLabel(Label label) {
+    private void arriveAt(Label label) {
         Frame jumped = jumps.remove(label);
         if (jumped != null) {
             frame = fallsThrough ? jumped.retainCommon(frame) : jumped;

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.spring.Locked;
+import java.lang.classfile.ClassFile;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
 import java.lang.invoke.MethodHandles;
 import java.util.List;
 import java.util.Map;
@@ -11,8 +14,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.springframework.aop.support.DefaultPointcutAdvisor;
-import org.springframework.asm.ClassWriter;
-import org.springframework.asm.Opcodes;
 import org.springframework.beans.factory.config.BeanDefinition;
 import org.springframework.beans.factory.support.BeanDefinitionBuilder;
 import org.springframework.beans.factory.support.BeanDefinitionRegistry;
@@ -84,11 +85,9 @@ class AdviceOrderTest {
 
     @Test
     void startsDespiteALazyBeanWithAMissingDependency() throws IllegalAccessException {
-        ClassWriter bytes = new ClassWriter(0);
-        String name = "io/reactivelock/spring/locked/OptionalClient";
-        bytes.visit(Opcodes.V17, Opcodes.ACC_PUBLIC, name, null, "java/lang/Object", null);
-        bytes.visitMethod(Opcodes.ACC_PUBLIC | Opcodes.ACC_NATIVE, "use", "(Labsent/Library;)V", null, null);
-        Class<?> optional = MethodHandles.lookup().defineClass(bytes.toByteArray());
+        byte[] bytes = ClassFile.of().build(ClassDesc.of("io.reactivelock.spring.locked.OptionalClient"), type -> type.withMethod(
+                "use", MethodTypeDesc.ofDescriptor("(Labsent/Library;)V"), ClassFile.ACC_PUBLIC | ClassFile.ACC_NATIVE, _ -> {}));
+        Class<?> optional = MethodHandles.lookup().defineClass(bytes);
 
         lazyShop(Ordered.LOWEST_PRECEDENCE - 1)
                 .withInitializer(context -> ((BeanDefinitionRegistry) context)

@@ -1,7 +1,8 @@
 package io.reactivelock.spring.internal.pools;
 
-import java.io.IOException;
-import java.io.InputStream;
+import io.reactivelock.shared.internal.bytecode.ClassFiles;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.instruction.InvokeInstruction;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Executable;
 import java.lang.reflect.Method;
@@ -13,15 +14,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.springframework.asm.ClassReader;
-import org.springframework.asm.ClassVisitor;
-import org.springframework.asm.MethodVisitor;
-import org.springframework.asm.SpringAsmInfo;
 import org.springframework.beans.BeansException;
 import org.springframework.beans.factory.ListableBeanFactory;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -141,31 +137,16 @@ public final class BeanDefinitionInspector {
         return calls(ClassUtils.getUserClass(subclass), factory) || calls(factory.getDeclaringClass(), factory);
     }
 
-    /** Searches bytecode for a call. An unreadable class counts as a caller, so that the bean keeps its type. */
+    /** Searches bytecode for a call. A class without a file counts as a caller, so that the bean keeps its type. */
     private static boolean calls(Class<?> caller, Method method) {
-        String signature = org.springframework.asm.Type.getMethodDescriptor(method);
-        AtomicBoolean isCalled = new AtomicBoolean();
-        MethodVisitor code = new MethodVisitor(SpringAsmInfo.ASM_VERSION) {
-            @Override
-            public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
-                if (name.equals(method.getName()) && descriptor.equals(signature)) {
-                    isCalled.set(true);
-                }
-            }
-        };
-        ClassVisitor methods = new ClassVisitor(SpringAsmInfo.ASM_VERSION) {
-            @Override
-            public MethodVisitor visitMethod(
-                    int access, String name, String descriptor, String generics, String[] exceptions) {
-                return code;
-            }
-        };
-        try (InputStream bytes = caller.getResourceAsStream(ClassUtils.getClassFileName(caller))) {
-            new ClassReader(bytes).accept(methods, ClassReader.SKIP_DEBUG);
-            return isCalled.get();
-        } catch (IOException | IllegalArgumentException unreadable) {
-            return true;
-        }
+        String signature = ClassFiles.signature(method);
+        return ClassFiles.read(caller)
+                .map(file -> file.methods().stream()
+                        .flatMap(each -> each.code().stream())
+                        .flatMap(CodeModel::elementStream)
+                        .anyMatch(element -> element instanceof InvokeInstruction call
+                                && ClassFiles.signature(call).equals(signature)))
+                .orElse(true);
     }
 
     private static @Nullable Method factoryMethod(ConfigurableListableBeanFactory beans, String name) {
