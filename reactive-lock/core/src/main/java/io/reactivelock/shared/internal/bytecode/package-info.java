@@ -1,4 +1,9 @@
-/** Reads an application's class files for the frameworks' startup checks. This package is not API. */
+/**
+ * Reads an application's class files, for any framework. This package is not API.
+ *
+ * <p>{@code ClassFiles} is the only reader. {@code LoaderInspector} uses it to decide whether a cached method can read
+ * a database, and {@code DatabaseTypes} names the APIs and the entities that it looks for.
+ */
 @NullMarked
 package io.reactivelock.shared.internal.bytecode;
 

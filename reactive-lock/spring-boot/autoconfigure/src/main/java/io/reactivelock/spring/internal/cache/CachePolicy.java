@@ -1,0 +1,25 @@
+package io.reactivelock.spring.internal.cache;
+
+import io.reactivelock.spring.internal.cache.CacheInventory.Operation;
+import java.lang.reflect.Method;
+import java.util.Collection;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.springframework.cache.Cache;
+
+/**
+ * Decides how a holder sees the caches of one operation.
+ *
+ * @param bypasses whether a holder's reads can miss. The rows of a failed holder are evicted in any case
+ */
+record CachePolicy(CacheInventory inventory, boolean bypasses) {
+    Collection<? extends Cache> view(Holder holder, Method method, Operation operation, Collection<? extends Cache> caches) {
+        if (!inventory.holdsRows(operation)) {
+            return caches;
+        }
+        boolean isBypassed = bypasses && inventory.canBeOutdated(operation) && !holder.isOutermostCallOf(method);
+        AtomicBoolean hasEntry = new AtomicBoolean();
+        return caches.stream()
+                .map(cache -> new HolderCache(cache, holder, isBypassed, hasEntry))
+                .toList();
+    }
+}
