@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.UUID;
 import java.util.function.IntSupplier;
 import java.util.function.ToIntFunction;
+import javax.cache.annotation.CacheResult;
+import javax.cache.annotation.CacheValue;
 import javax.sql.DataSource;
 import org.apache.ibatis.annotations.CacheNamespace;
 import org.apache.ibatis.annotations.Select;
@@ -58,6 +60,7 @@ class BlockingCachesAndArgumentsTest {
     private ConfigurableApplicationContext context;
     private JdbcTemplate sql;
     private Shelf shelf;
+    private StandardShelf standard;
     private Sales sales;
     private String sku;
 
@@ -110,6 +113,48 @@ class BlockingCachesAndArgumentsTest {
             sql.update("UPDATE item SET sold = ? WHERE sku = ?", sold, sku);
             return sold;
         }
+    }
+
+    /** Has the annotations of JCache. */
+    static class StandardShelf {
+        private final Shelf shelf;
+
+        StandardShelf(Shelf shelf) {
+            this.shelf = shelf;
+        }
+
+        @CacheResult(cacheName = "standard")
+        public int sold(String sku) {
+            return shelf.read(sku);
+        }
+
+        @CacheResult(cacheName = "standard", exceptionCacheName = "failures")
+        public int soldIfAny(String sku) {
+            return 1 / shelf.read(sku);
+        }
+
+        @CacheResult(cacheName = "standard")
+        public int attempts(String user) {
+            return 0;
+        }
+
+        @CacheResult
+        public int constant(String sku) {
+            return shelf.read(sku);
+        }
+
+        @CacheResult(cacheName = "refreshed")
+        public int refreshed(String sku) {
+            return shelf.read(sku);
+        }
+
+        @CacheResult(cacheName = "refreshed", skipGet = true)
+        public int refresh(String sku) {
+            return shelf.read(sku);
+        }
+
+        @javax.cache.annotation.CachePut(cacheName = "standard")
+        public void put(String key, @CacheValue int value) {}
     }
 
     static class Sales {
@@ -199,7 +244,7 @@ class BlockingCachesAndArgumentsTest {
     }
 
     private static SpringApplicationBuilder application(String url) {
-        return new SpringApplicationBuilder(Beans.class, Shelf.class, Sales.class)
+        return new SpringApplicationBuilder(Beans.class, Shelf.class, StandardShelf.class, Sales.class)
                 .web(WebApplicationType.NONE)
                 .properties(
                         "url=" + url,
@@ -214,6 +259,7 @@ class BlockingCachesAndArgumentsTest {
         context = application(EntityFlowsTest.newSchema()).run();
         sql = context.getBean(JdbcTemplate.class);
         shelf = context.getBean(Shelf.class);
+        standard = context.getBean(StandardShelf.class);
         sales = context.getBean(Sales.class);
         sql.execute("CREATE TABLE item (sku text PRIMARY KEY, sold int NOT NULL)");
     }
@@ -270,6 +316,44 @@ class BlockingCachesAndArgumentsTest {
         template.getConfiguration().addMapper(Items.class);
 
         assertOnlyFencedHoldersMiss(outdated(template.getMapper(Items.class)::sold));
+    }
+
+    @Test
+    void aHolderMissesAJCacheResultThatIsUpdated() {
+        assertOnlyFencedHoldersMiss(outdated(standard::sold));
+    }
+
+    @Test
+    void aHolderMissesAJCacheResultThatSkipGetRefreshes() {
+        assertOnlyFencedHoldersMiss(outdated(standard::refreshed));
+    }
+
+    @Test
+    void aHolderMissesACachedException() {
+        assertThatThrownBy(() -> standard.soldIfAny(sku)).isInstanceOf(ArithmeticException.class);
+        sql.update("UPDATE item SET sold = 1 WHERE sku = ?", sku);
+
+        assertThatThrownBy(() -> standard.soldIfAny(sku)).isInstanceOf(ArithmeticException.class);
+        assertThat(sales.locked(sku, () -> standard.soldIfAny(sku))).isOne();
+    }
+
+    @Test
+    void aHolderHitsTheOtherJCacheResults() {
+        standard.put(sku, 3);
+
+        assertThat(sales.locked(sku, () -> standard.attempts(sku))).isEqualTo(3);
+        assertThat(sales.locked(sku, outdated(standard::constant))).isZero();
+    }
+
+    @Test
+    void theJCacheValueOfAFailedCallIsEvicted() {
+        assertThatThrownBy(() -> sales.locked(sku, () -> {
+                    standard.put(sku, 5);
+                    throw new ArithmeticException();
+                }))
+                .isInstanceOf(ArithmeticException.class);
+
+        assertThat(standard.sold(sku)).isZero();
     }
 
     @Test
