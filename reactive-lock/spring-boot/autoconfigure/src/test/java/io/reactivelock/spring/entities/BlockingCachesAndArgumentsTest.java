@@ -8,6 +8,7 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.spring.Locked;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.IntSupplier;
 import java.util.function.ToIntFunction;
@@ -99,6 +100,27 @@ class BlockingCachesAndArgumentsTest {
         @Cacheable("constant")
         public int constant(String sku) {
             return read(sku);
+        }
+
+        @Cacheable("attempts")
+        public int attempts(String user) {
+            return 0;
+        }
+
+        @CachePut(cacheNames = "attempts", key = "#p0")
+        public int countAttempt(String user, int attempts) {
+            return attempts + read(user);
+        }
+
+        /** Leaves it to the caller to load and put the item. */
+        @Cacheable("items")
+        public Optional<Item> cachedItem(String sku) {
+            return Optional.empty();
+        }
+
+        @CachePut(cacheNames = "items", key = "#p0.sku")
+        public Item cacheItem(Item item) {
+            return item;
         }
 
         @Locked("item:#{#sku}")
@@ -359,6 +381,36 @@ class BlockingCachesAndArgumentsTest {
     @Test
     void aHolderHitsACacheOfConstantData() {
         assertThat(sales.locked(sku, outdated(shelf::constant))).isZero();
+    }
+
+    @Test
+    void failedHoldersCountInACacheWithoutRows() {
+        for (int i = 0; i < 3; i++) {
+            assertThatThrownBy(() -> sales.locked(sku, () -> {
+                        shelf.countAttempt(sku, shelf.attempts(sku) + 1);
+                        throw new ArithmeticException();
+                    }))
+                    .isInstanceOf(ArithmeticException.class);
+        }
+
+        assertThat(shelf.attempts(sku)).isEqualTo(3);
+    }
+
+    @Test
+    void aHolderMissesAnEntityThatItsCallerLoads() {
+        shelf.cacheItem(load());
+
+        assertThat(sales.locked(sku, () -> shelf.cachedItem(sku).isPresent() ? 1 : 0)).isZero();
+        assertThat(shelf.cachedItem(sku)).isPresent();
+    }
+
+    @Test
+    void aHolderStoresARealMiss() {
+        sales.locked(sku, () -> shelf.sold(sku) + shelf.soldInSync(sku));
+        sql.update("UPDATE item SET sold = 1 WHERE sku = ?", sku);
+
+        assertThat(shelf.sold(sku)).isZero();
+        assertThat(shelf.soldInSync(sku)).isZero();
     }
 
     @Test

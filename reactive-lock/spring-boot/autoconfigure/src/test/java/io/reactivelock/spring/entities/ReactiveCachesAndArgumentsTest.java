@@ -4,9 +4,12 @@ import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testservers.PostgresServer;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterAll;
@@ -17,16 +20,21 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
+import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
 import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
+import org.springframework.cache.interceptor.KeyGenerator;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
@@ -45,12 +53,15 @@ import org.springframework.web.reactive.function.server.ServerResponse;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.util.context.ContextView;
 
 /** Neither a cache nor an argument of Spring Data R2DBC gives a reactive holder an outdated row to save. */
 @Tag("long")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 class ReactiveCachesAndArgumentsTest {
+    private static final ScopedValue<String> TENANT = ScopedValue.newInstance();
+
     private ConfigurableApplicationContext context;
     private R2dbcEntityOperations items;
     private Shelf shelf;
@@ -63,6 +74,8 @@ class ReactiveCachesAndArgumentsTest {
     static class Shelf {
         private final R2dbcEntityOperations items;
         private final AtomicInteger stores = new AtomicInteger();
+        private final AtomicInteger logins = new AtomicInteger();
+        private final Queue<Boolean> hadLease = new ConcurrentLinkedQueue<>();
 
         Shelf(R2dbcEntityOperations items) {
             this.items = items;
@@ -80,6 +93,47 @@ class ReactiveCachesAndArgumentsTest {
         @Cacheable(cacheNames = "sold", key = "'all' + #p0")
         public Flux<Integer> allSold(String sku) {
             return find(sku).map(Item::sold).flux();
+        }
+
+        @Cacheable(cacheNames = "sold", sync = true)
+        public Mono<Integer> soldInSync(String sku) {
+            return find(sku).map(Item::sold).transformDeferredContextual(this::recordLease);
+        }
+
+        @CacheEvict(cacheNames = "sold", key = "#p0")
+        public Flux<Integer> evict(String sku) {
+            return find(sku).map(Item::sold).transformDeferredContextual(this::recordLease).flux();
+        }
+
+        private Mono<Integer> recordLease(Mono<Integer> query, ContextView context) {
+            hadLease.add(!FencedLeases.anywhere(context).isEmpty());
+            return query;
+        }
+
+        public Queue<Boolean> hadLease() {
+            return hadLease;
+        }
+
+        @Cacheable(cacheNames = "tenants", keyGenerator = "byTenant")
+        public Mono<String> ofTenant(String sku) {
+            return find(sku).map(Item::sku);
+        }
+
+        @Cacheable(cacheNames = "tenants", keyGenerator = "byTenant", sync = true)
+        public Mono<String> ofTenantInSync(String sku) {
+            return find(sku).map(Item::sku);
+        }
+
+        /** Needs the invocation, as an aspect does. */
+        @Cacheable("sold")
+        public Mono<Integer> advised(String sku) {
+            Object argument = ExposeInvocationInterceptor.currentInvocation().getArguments()[0];
+            return find(String.valueOf(argument)).map(Item::sold);
+        }
+
+        @Cacheable(cacheNames = "sold", key = "'token' + #p0", sync = true)
+        public Mono<Integer> token(String user) {
+            return Mono.fromCallable(logins::incrementAndGet);
         }
 
         @Cacheable("constant")
@@ -106,7 +160,7 @@ class ReactiveCachesAndArgumentsTest {
 
     static class Sales {
         @Locked("item:#{#sku}")
-        public Mono<Integer> locked(String sku, Mono<Integer> work) {
+        public <T> Mono<T> locked(String sku, Mono<T> work) {
             return work;
         }
 
@@ -141,6 +195,11 @@ class ReactiveCachesAndArgumentsTest {
                     };
                 }
             };
+        }
+
+        @Bean
+        KeyGenerator byTenant() {
+            return (_, _, _) -> TENANT.orElse("none");
         }
 
         /** Reads the item twice, and sells both copies. */
@@ -189,6 +248,7 @@ class ReactiveCachesAndArgumentsTest {
 
     @BeforeEach
     void insertItem() {
+        shelf.hadLease().clear();
         sku = UUID.randomUUID().toString();
         items.insert(new Item(sku, 0)).block(PATIENCE);
     }
@@ -213,6 +273,52 @@ class ReactiveCachesAndArgumentsTest {
     @Test
     void aHolderMissesTheCacheOfAFlux() {
         assertOnlyHoldersMiss(outdated(id -> shelf.allSold(id).single()));
+    }
+
+    @Test
+    void aHolderMissesASynchronizedCache() {
+        assertOnlyHoldersMiss(outdated(shelf::soldInSync));
+    }
+
+    @Test
+    void aSynchronizedMissRunsOnceWithTheLeaseAndIsStored() {
+        sales.locked(sku, shelf.soldInSync(sku)).block(PATIENCE);
+        shelf.soldInSync(sku).block(PATIENCE);
+
+        assertThat(shelf.hadLease()).containsExactly(true);
+    }
+
+    @Test
+    void aFluxKeepsTheLease() {
+        sales.locked(sku, shelf.evict(sku).single()).block(PATIENCE);
+
+        assertThat(shelf.hadLease()).containsExactly(true);
+    }
+
+    @Test
+    void aHoldersMissExposesItsInvocation() {
+        shelf.store(sku, 5).block(PATIENCE);
+
+        assertThat(sales.locked(sku, shelf.advised(sku)).block(PATIENCE)).isEqualTo(5);
+    }
+
+    @Test
+    void aHolderHitsAMethodWithoutADatabase() {
+        Mono<Integer> token = sales.locked(sku, Mono.defer(() -> shelf.token(sku)));
+
+        assertThat(token.repeat(2).collectList().block(PATIENCE)).containsExactly(1, 1, 1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true"})
+    void theKeyComesFromTheCallingThread(boolean isLocked, boolean isSynchronized) {
+        for (int i = 0; i < 2; i++) {
+            insertItem();
+            Mono<String> read = ScopedValue.where(TENANT, sku)
+                    .call(() -> isSynchronized ? shelf.ofTenantInSync(sku) : shelf.ofTenant(sku));
+
+            assertThat((isLocked ? sales.locked(sku, read) : read).block(PATIENCE)).isEqualTo(sku);
+        }
     }
 
     @Test
