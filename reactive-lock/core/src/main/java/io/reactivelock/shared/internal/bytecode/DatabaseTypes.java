@@ -57,7 +57,8 @@ public final class DatabaseTypes {
     }
 
     private static Stream<Type> argumentsFor(TypeVariable<?> variable, Class<?> bean) {
-        int position = List.of(variable.getGenericDeclaration().getTypeParameters()).indexOf(variable);
+        int position =
+                List.of(variable.getGenericDeclaration().getTypeParameters()).indexOf(variable);
         return supertypes(bean)
                 .flatMap(type -> Stream.concat(
                         Stream.ofNullable(type.getGenericSuperclass()), Stream.of(type.getGenericInterfaces())))
@@ -70,7 +71,8 @@ public final class DatabaseTypes {
     private static boolean isMapped(Class<?> type) {
         return Stream.<AnnotatedElement>concat(Stream.of(type), Stream.of(type.getDeclaredFields()))
                 .flatMap(element -> Stream.of(element.getDeclaredAnnotations()))
-                .anyMatch(each -> MAPPING.matcher(each.annotationType().getName()).matches());
+                .anyMatch(
+                        each -> MAPPING.matcher(each.annotationType().getName()).matches());
     }
 
     /** Begins with the type itself. */

@@ -127,12 +127,16 @@ public final class LoaderInspector {
         private boolean isQuery(Code code, CodeElement element) {
             try {
                 return switch (element) {
-                    case InvokeInstruction call -> isQuery(code.load(call.owner().asSymbol()), ClassFiles.signature(call));
+                    case InvokeInstruction call ->
+                        isQuery(code.load(call.owner().asSymbol()), ClassFiles.signature(call));
                     case InvokeDynamicInstruction lambda ->
                         lambda.bootstrapArgs().stream()
                                 .anyMatch(argument -> argument instanceof DirectMethodHandleDesc target
-                                        && isQuery(code.load(target.owner()), target.methodName() + target.lookupDescriptor()));
-                    case FieldInstruction access when isOwn(code.owner()) ->
+                                        && isQuery(
+                                                code.load(target.owner()),
+                                                target.methodName() + target.lookupDescriptor()));
+                    case FieldInstruction access
+                    when isOwn(code.owner()) ->
                         supertypes(code.load(access.owner().asSymbol()))
                                 .filter(this::isOwn)
                                 .flatMap(type -> Stream.of(type.getDeclaredFields()))
@@ -156,7 +160,8 @@ public final class LoaderInspector {
             if (type.isSealed()) {
                 return Stream.of(type.getPermittedSubclasses()).anyMatch(subtype -> isQuery(subtype, method));
             }
-            List<Class<?>> targets = beans.keySet().stream().filter(type::isAssignableFrom).toList();
+            List<Class<?>> targets =
+                    beans.keySet().stream().filter(type::isAssignableFrom).toList();
             if (!targets.isEmpty()) {
                 return targets.stream().anyMatch(bean -> hidesQuery(bean, method));
             }
@@ -202,7 +207,8 @@ public final class LoaderInspector {
         }
 
         private List<MethodModel> methodsOf(Class<?> type) {
-            return files.computeIfAbsent(type, _ -> ClassFiles.read(type).orElseThrow().methods());
+            return files.computeIfAbsent(
+                    type, _ -> ClassFiles.read(type).orElseThrow().methods());
         }
 
         /** A library's package counts only in the jar of an application that has itself chosen such a package. */
@@ -211,7 +217,9 @@ public final class LoaderInspector {
                     type,
                     _ -> isIn(LIBRARY, type)
                             ? isIn(LIBRARY, home) && type.getProtectionDomain().equals(home.getProtectionDomain())
-                            : originsOf(type).stream().anyMatch(each -> origins.contains(each) || originsOf(home).contains(each)));
+                            : originsOf(type).stream()
+                                    .anyMatch(each -> origins.contains(each)
+                                            || originsOf(home).contains(each)));
         }
     }
 }

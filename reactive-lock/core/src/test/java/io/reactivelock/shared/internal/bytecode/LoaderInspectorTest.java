@@ -119,7 +119,8 @@ class LoaderInspectorTest {
         List<String> javac = new ArrayList<>(List.of("-proc:none", "-cp", folder.toString(), "-d", folder.toString()));
         for (Map.Entry<String, String> source : SOURCES.entrySet()) {
             String name = source.getKey();
-            String header = "package " + name.substring(0, name.lastIndexOf('/')).replace('/', '.') + ";";
+            String header =
+                    "package " + name.substring(0, name.lastIndexOf('/')).replace('/', '.') + ";";
             Path file = folder.resolve(name.substring(name.lastIndexOf('/') + 1) + ".java");
             javac.add(Files.writeString(file, header + source.getValue()).toString());
         }
@@ -150,7 +151,8 @@ class LoaderInspectorTest {
     }
 
     private static void run(String tool, String... arguments) {
-        assertThat(ToolProvider.findFirst(tool).orElseThrow().run(System.out, System.err, arguments)).isZero();
+        assertThat(ToolProvider.findFirst(tool).orElseThrow().run(System.out, System.err, arguments))
+                .isZero();
     }
 
     private static Class<?> type(String name) throws ClassNotFoundException {
@@ -158,12 +160,14 @@ class LoaderInspectorTest {
     }
 
     private static Class<?> proxyOf(String name) throws ClassNotFoundException {
-        return Proxy.newProxyInstance(application, new Class<?>[] {type(name)}, (_, _, _) -> null).getClass();
+        return Proxy.newProxyInstance(application, new Class<?>[] {type(name)}, (_, _, _) -> null)
+                .getClass();
     }
 
     private static synchronized boolean readsDatabase(ClassLoader loader, String name) throws ClassNotFoundException {
         Class<?> shop = loader.loadClass("shop.Shop");
-        Method method = Stream.of(shop.getDeclaredMethods(), shop.getSuperclass().getDeclaredMethods())
+        Method method = Stream.of(
+                        shop.getDeclaredMethods(), shop.getSuperclass().getDeclaredMethods())
                 .flatMap(Stream::of)
                 .filter(each -> each.getName().equals(name) && !each.isBridge())
                 .findFirst()
@@ -172,13 +176,27 @@ class LoaderInspectorTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"field", "helper", "lambda", "reference", "task", "beanOfAnInterface", "proxyWithADatabase", "lazyAssociation", "helperInAnotherJar", "beanInAnotherJar"})
+    @ValueSource(
+            strings = {
+                "field",
+                "helper",
+                "lambda",
+                "reference",
+                "task",
+                "beanOfAnInterface",
+                "proxyWithADatabase",
+                "lazyAssociation",
+                "helperInAnotherJar",
+                "beanInAnotherJar"
+            })
     void findsADatabase(String method) throws ClassNotFoundException {
         assertThat(readsDatabase(application, method)).isTrue();
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"lambdaBean", "interfaceWithoutABean", "functionInAField", "functionInAParameter", "missingClass"})
+    @ValueSource(
+            strings = {"lambdaBean", "interfaceWithoutABean", "functionInAField", "functionInAParameter", "missingClass"
+            })
     void countsCodeThatItCannotFollow(String method) throws ClassNotFoundException {
         assertThat(readsDatabase(application, method)).isTrue();
     }
@@ -190,7 +208,18 @@ class LoaderInspectorTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"nothing", "recursion", "timestamp", "exception", "sealedType", "proxyWithoutADatabase", "otherMethodInAnotherJar", "libraryWithAnAbsentOption", "typeVariable"})
+    @ValueSource(
+            strings = {
+                "nothing",
+                "recursion",
+                "timestamp",
+                "exception",
+                "sealedType",
+                "proxyWithoutADatabase",
+                "otherMethodInAnotherJar",
+                "libraryWithAnAbsentOption",
+                "typeVariable"
+            })
     void findsNoDatabaseInOtherMethodsOfTheSameBean(String method) throws ClassNotFoundException {
         assertThat(readsDatabase(application, method)).isFalse();
     }

@@ -94,8 +94,8 @@ final class SelfCalls {
      * method of the JDK or Spring, such as {@code Consumer.andThen}, is inherited whether or not anybody calls it.
      */
     private boolean isEntry(Code code, boolean isSubclassed) {
-        boolean isLibraryDefault = code.file().flags().has(AccessFlag.INTERFACE)
-                && code.owner().matches("(java|org/springframework)/.*");
+        boolean isLibraryDefault =
+                code.file().flags().has(AccessFlag.INTERFACE) && code.owner().matches("(java|org/springframework)/.*");
         return !isLibraryDefault
                 && !(isSubclassed && code.has(ACC_FINAL) && !code.has(ACC_PRIVATE))
                 && !(code.has(ACC_PRIVATE | ACC_PROTECTED) && called.contains(code));
@@ -138,8 +138,9 @@ final class SelfCalls {
     private Map<String, Code> read(String type) {
         Map<String, Code> methods = new LinkedHashMap<>();
         if (!type.equals("java/lang/Object")) {
-            ClassFiles.read(type, bean).ifPresent(file -> file.methods()
-                    .forEach(method -> methods.put(ClassFiles.signature(method), new Code(file, method))));
+            ClassFiles.read(type, bean)
+                    .ifPresent(file -> file.methods()
+                            .forEach(method -> methods.put(ClassFiles.signature(method), new Code(file, method))));
         }
         return methods;
     }
@@ -187,7 +188,8 @@ final class SelfCalls {
 
         @Override
         public void onCall(String owner, String method, boolean isVirtual, List<Integer> operands) {
-            int count = MethodTypeDesc.ofDescriptor(method.substring(method.indexOf('('))).parameterCount();
+            int count = MethodTypeDesc.ofDescriptor(method.substring(method.indexOf('(')))
+                    .parameterCount();
             boolean isOnBean = operands.size() > count && operands.get(0) == BEAN;
             if (!isOnBean && !operands.contains(BEAN) && !isNested(owner)) {
                 return;

@@ -101,8 +101,11 @@ final class ValueTracker {
             case InvokeInstruction call -> invoke(call);
             case InvokeDynamicInstruction call -> invokeDynamic(call);
             case LoadInstruction load ->
-                push(frame.locals().getOrDefault(load.slot(), UNKNOWN), load.typeKind().slotSize());
-            case StoreInstruction store -> frame.locals().put(store.slot(), pop(store.typeKind().slotSize()));
+                push(
+                        frame.locals().getOrDefault(load.slot(), UNKNOWN),
+                        load.typeKind().slotSize());
+            case StoreInstruction store ->
+                frame.locals().put(store.slot(), pop(store.typeKind().slotSize()));
             case FieldInstruction field -> access(field);
             case NewObjectInstruction created -> {
                 listener.onNew(created.className().asInternalName());
@@ -114,7 +117,8 @@ final class ValueTracker {
             case ArrayStoreInstruction store -> pop(2 + store.typeKind().slotSize());
             case TypeCheckInstruction check when check.opcode() == Opcode.INSTANCEOF -> replace(1, 1);
             case ConstantInstruction constant -> replace(0, constant.typeKind().slotSize());
-            case ConvertInstruction cast -> replace(cast.fromType().slotSize(), cast.toType().slotSize());
+            case ConvertInstruction cast ->
+                replace(cast.fromType().slotSize(), cast.toType().slotSize());
             case OperatorInstruction operator -> compute(operator);
             case StackInstruction change -> rearrange(change.opcode());
             case MonitorInstruction _ -> pop(1);
@@ -123,7 +127,8 @@ final class ValueTracker {
             case LookupSwitchInstruction lookup -> select(lookup.cases(), lookup.defaultTarget());
             case ReturnInstruction _, ThrowInstruction _ -> fallsThrough = false;
             case ExceptionCatch block ->
-                handlers.computeIfAbsent(block.tryStart(), _ -> new ArrayList<>()).add(block.handler());
+                handlers.computeIfAbsent(block.tryStart(), _ -> new ArrayList<>())
+                        .add(block.handler());
             case LabelTarget target -> arriveAt(target.label());
             default -> {}
         }

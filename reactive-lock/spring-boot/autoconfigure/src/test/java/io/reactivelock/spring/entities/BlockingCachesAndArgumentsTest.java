@@ -400,7 +400,8 @@ class BlockingCachesAndArgumentsTest {
     void aHolderMissesAnEntityThatItsCallerLoads() {
         shelf.cacheItem(load());
 
-        assertThat(sales.locked(sku, () -> shelf.cachedItem(sku).isPresent() ? 1 : 0)).isZero();
+        assertThat(sales.locked(sku, () -> shelf.cachedItem(sku).isPresent() ? 1 : 0))
+                .isZero();
         assertThat(shelf.cachedItem(sku)).isPresent();
     }
 

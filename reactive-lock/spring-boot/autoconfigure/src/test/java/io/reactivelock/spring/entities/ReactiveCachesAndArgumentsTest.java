@@ -102,7 +102,10 @@ class ReactiveCachesAndArgumentsTest {
 
         @CacheEvict(cacheNames = "sold", key = "#p0")
         public Flux<Integer> evict(String sku) {
-            return find(sku).map(Item::sold).transformDeferredContextual(this::recordLease).flux();
+            return find(sku)
+                    .map(Item::sold)
+                    .transformDeferredContextual(this::recordLease)
+                    .flux();
         }
 
         private Mono<Integer> recordLease(Mono<Integer> query, ContextView context) {
@@ -317,7 +320,8 @@ class ReactiveCachesAndArgumentsTest {
             Mono<String> read = ScopedValue.where(TENANT, sku)
                     .call(() -> isSynchronized ? shelf.ofTenantInSync(sku) : shelf.ofTenant(sku));
 
-            assertThat((isLocked ? sales.locked(sku, read) : read).block(PATIENCE)).isEqualTo(sku);
+            assertThat((isLocked ? sales.locked(sku, read) : read).block(PATIENCE))
+                    .isEqualTo(sku);
         }
     }
 

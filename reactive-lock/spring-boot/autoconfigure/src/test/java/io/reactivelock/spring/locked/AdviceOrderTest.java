@@ -85,8 +85,14 @@ class AdviceOrderTest {
 
     @Test
     void startsDespiteALazyBeanWithAMissingDependency() throws IllegalAccessException {
-        byte[] bytes = ClassFile.of().build(ClassDesc.of("io.reactivelock.spring.locked.OptionalClient"), type -> type.withMethod(
-                "use", MethodTypeDesc.ofDescriptor("(Labsent/Library;)V"), ClassFile.ACC_PUBLIC | ClassFile.ACC_NATIVE, _ -> {}));
+        byte[] bytes = ClassFile.of()
+                .build(
+                        ClassDesc.of("io.reactivelock.spring.locked.OptionalClient"),
+                        type -> type.withMethod(
+                                "use",
+                                MethodTypeDesc.ofDescriptor("(Labsent/Library;)V"),
+                                ClassFile.ACC_PUBLIC | ClassFile.ACC_NATIVE,
+                                _ -> {}));
         Class<?> optional = MethodHandles.lookup().defineClass(bytes);
 
         lazyShop(Ordered.LOWEST_PRECEDENCE - 1)

@@ -12,7 +12,8 @@ import org.springframework.cache.Cache;
  * @param bypasses whether a holder's reads can miss. The rows of a failed holder are evicted in any case
  */
 record CachePolicy(CacheInventory inventory, boolean bypasses) {
-    Collection<? extends Cache> view(Holder holder, Method method, Operation operation, Collection<? extends Cache> caches) {
+    Collection<? extends Cache> view(
+            Holder holder, Method method, Operation operation, Collection<? extends Cache> caches) {
         if (!inventory.holdsRows(operation)) {
             return caches;
         }

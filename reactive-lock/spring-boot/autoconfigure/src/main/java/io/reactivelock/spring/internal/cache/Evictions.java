@@ -20,7 +20,7 @@ final class Evictions {
     static final int MAX_KEYS = 10_000;
 
     /** By native cache and name, because a manager may return a new decorator each time. */
-    private final Map<Object, Map<String, Keys>> caches = new IdentityHashMap<>(1);
+    private final IdentityHashMap<Object, Map<String, Keys>> caches = new IdentityHashMap<>(1);
 
     synchronized void add(Cache cache, Object key) {
         caches.computeIfAbsent(cache.getNativeCache(), _ -> new HashMap<>())

@@ -23,7 +23,8 @@ import org.springframework.cache.interceptor.CacheableOperation;
  */
 @SuppressWarnings("serial") // never serialised
 final class HolderCacheInterceptor extends CacheInterceptor {
-    private static final ScopedValue<Function<CacheOperation, CacheOperationContext>> CONTEXTS = ScopedValue.newInstance();
+    private static final ScopedValue<Function<CacheOperation, CacheOperationContext>> CONTEXTS =
+            ScopedValue.newInstance();
 
     private final CachePolicy policy;
 
@@ -38,7 +39,8 @@ final class HolderCacheInterceptor extends CacheInterceptor {
 
     static Collection<CacheOperation> operationsOf(CacheInterceptor interceptor, Method method, Class<?> bean) {
         return Objects.requireNonNullElse(
-                Objects.requireNonNull(interceptor.getCacheOperationSource()).getCacheOperations(method, bean), List.of());
+                Objects.requireNonNull(interceptor.getCacheOperationSource()).getCacheOperations(method, bean),
+                List.of());
     }
 
     static Operation describe(CacheOperation operation) {
@@ -51,7 +53,9 @@ final class HolderCacheInterceptor extends CacheInterceptor {
         Object target = Objects.requireNonNull(call.getThis());
         Class<?> bean = AopProxyUtils.ultimateTargetClass(target);
         Collection<CacheOperation> operations = operationsOf(this, call.getMethod(), bean);
-        if (operations.stream().map(HolderCacheInterceptor::describe).allMatch(each -> each.isRead() && !policy.inventory().holdsRows(each))) {
+        if (operations.stream()
+                .map(HolderCacheInterceptor::describe)
+                .allMatch(each -> each.isRead() && !policy.inventory().holdsRows(each))) {
             return null;
         }
         ResolvedCall resolved = new ResolvedCall();
@@ -72,13 +76,16 @@ final class HolderCacheInterceptor extends CacheInterceptor {
         private final Map<CacheOperation, ResolvedContext> contexts = new HashMap<>();
 
         boolean isSynchronized() {
-            return contexts.keySet().stream().anyMatch(each -> each instanceof CacheableOperation read && read.isSync());
+            return contexts.keySet().stream()
+                    .anyMatch(each -> each instanceof CacheableOperation read && read.isSync());
         }
 
         /** Without a holder, the caches behave as usual. */
         @Nullable
         Object run(@Nullable Holder holder, MethodInvocation call) throws Throwable {
-            return ScopedValue.where(CONTEXTS, each -> Objects.requireNonNull(contexts.get(each)).copyFor(holder))
+            return ScopedValue.where(
+                            CONTEXTS,
+                            each -> Objects.requireNonNull(contexts.get(each)).copyFor(holder))
                     .<@Nullable Object, Throwable>call(() -> invoke(call));
         }
     }

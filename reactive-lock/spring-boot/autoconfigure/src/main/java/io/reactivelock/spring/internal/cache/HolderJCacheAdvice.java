@@ -72,11 +72,16 @@ final class HolderJCacheAdvice implements MethodInterceptor, CacheInventory.Sour
 
     private final class HolderSource extends DefaultJCacheOperationSource {
         HolderSource(DefaultJCacheOperationSource settings) {
-            super(settings::getCacheManager, settings::getCacheResolver, settings::getExceptionCacheResolver, settings::getKeyGenerator);
+            super(
+                    settings::getCacheManager,
+                    settings::getCacheResolver,
+                    settings::getExceptionCacheResolver,
+                    settings::getKeyGenerator);
         }
 
         @Override
-        protected CacheResolver getCacheResolver(@Nullable CacheResolverFactory factory, CacheMethodDetails<?> details) {
+        protected CacheResolver getCacheResolver(
+                @Nullable CacheResolverFactory factory, CacheMethodDetails<?> details) {
             return forHolders(super.getCacheResolver(factory, details), describe(details));
         }
 

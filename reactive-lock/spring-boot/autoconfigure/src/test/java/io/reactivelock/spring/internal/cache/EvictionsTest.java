@@ -57,7 +57,8 @@ class EvictionsTest {
 
     @Test
     void eachBlockingTransactionHasItsOwnEvictions() {
-        var transactions = new TransactionTemplate(new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
+        var transactions =
+                new TransactionTemplate(new JdbcTransactionManager(new DriverManagerDataSource("jdbc:h2:mem:")));
         transactions.setPropagationBehavior(TransactionDefinition.PROPAGATION_REQUIRES_NEW);
 
         transactions.executeWithoutResult(outer -> {
@@ -82,7 +83,8 @@ class EvictionsTest {
         TransactionSynchronizationManager.forCurrentTransaction()
                 .doOnNext(TransactionSynchronizationManager::initSynchronization)
                 .then(Mono.deferContextual(Mono::just))
-                .doOnNext(context -> assertThat(Rollbacks.in(context)).isNotNull().isSameAs(Rollbacks.in(context)))
+                .doOnNext(
+                        context -> assertThat(Rollbacks.in(context)).isNotNull().isSameAs(Rollbacks.in(context)))
                 .contextWrite(TransactionContextManager.getOrCreateContext())
                 .contextWrite(TransactionContextManager.getOrCreateContextHolder())
                 .single()
