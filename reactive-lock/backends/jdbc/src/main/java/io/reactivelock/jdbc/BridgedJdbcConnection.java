@@ -66,6 +66,7 @@ final class BridgedJdbcConnection implements AutoCommitConnection, BridgedConnec
         this.database = database;
         this.settings = ChangedSettings.apply(
                 connection, database, replyTimeout.plus(AFTER_REPLY_TIMEOUT), source.mayBePooled());
+        source.restoreSchema(connection, database);
         this.product = new Product(
                 connection.getMetaData().getDatabaseProductName(),
                 connection.getMetaData().getDatabaseProductVersion());

@@ -15,6 +15,9 @@ interface Source {
     /** Returns whether the connections may belong to a pool of the application. */
     boolean mayBePooled();
 
+    /** Moves a session in auto-commit mode to the schema of the locks, if an earlier borrower has moved it away. */
+    void restoreSchema(Connection connection, Database database) throws SQLException;
+
     /** Keeps a pool from lending a connection again. The caller still closes it. */
     void evict(Connection connection, Connection ofDriver);
 
@@ -49,6 +52,10 @@ interface Source {
             return false;
         }
 
+        /** The connection has had no borrower. */
+        @Override
+        public void restoreSchema(Connection connection, Database database) {}
+
         /** No pool knows the connection, so its close suffices. */
         @Override
         public void evict(Connection connection, Connection ofDriver) {}
@@ -69,6 +76,18 @@ interface Source {
         @Override
         public boolean mayBePooled() {
             return true;
+        }
+
+        @Override
+        public void restoreSchema(Connection connection, Database database) throws SQLException {
+            if (!KnownPools.hasSingleAddress(dataSource)) {
+                return;
+            }
+            try (Connection fresh = KnownPools.connectFresh(dataSource).orElse(null)) {
+                if (fresh != null) {
+                    database.copySchema(fresh, connection);
+                }
+            }
         }
 
         @Override

@@ -153,6 +153,29 @@ abstract class PoolsContract {
     }
 
     @Test
+    void findsItsTablesAfterABorrowerOfTomcatsPoolHasSelectedAnotherSchema() throws SQLException {
+        HikariDataSource login = store.pool();
+        var pool = new org.apache.tomcat.jdbc.pool.DataSource();
+        pool.setUrl(login.getJdbcUrl());
+        pool.setUsername(login.getUsername());
+        pool.setPassword(login.getPassword());
+        pool.setInitialSize(0);
+        try {
+            try (Connection first = pool.getConnection();
+                    Connection second = pool.getConnection()) {
+                for (Connection session : List.of(first, second)) {
+                    session.setSchema("information_schema"); // a driver ignores one of these calls
+                    session.setCatalog("information_schema");
+                }
+            }
+
+            handOverAndClose(store.backend(pool));
+        } finally {
+            pool.close(true);
+        }
+    }
+
+    @Test
     void logsInWithTheCredentialsThatHikariAsksFor() {
         HikariDataSource valid = store.pool();
         try (HikariDataSource rotating = new HikariDataSource() {

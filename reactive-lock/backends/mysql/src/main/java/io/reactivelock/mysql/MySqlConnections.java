@@ -33,6 +33,12 @@ final class MySqlConnections extends BackendConnections {
                 || (error instanceof R2dbcException && MySqlFailure.of(error).isLoss());
     }
 
+    /** The server checks the privileges on an object before it looks whether that exists. */
+    @Override
+    protected boolean lacksSchema(Throwable error) {
+        return MySqlFailure.isMissingObject(error) || MySqlFailure.isDenied(error);
+    }
+
     /** A proxy that understands SQL ends the statement of a lost client by itself. */
     @Override
     protected Mono<Void> interrupt(Connection closed) {

@@ -27,6 +27,11 @@ final class PostgresConnections extends BackendConnections {
     }
 
     @Override
+    protected boolean lacksSchema(Throwable error) {
+        return PostgresErrors.isUndefined(error);
+    }
+
+    @Override
     protected Mono<Void> interrupt(Connection closed) {
         return PostgresDrivers.cancelRequest(closed);
     }

@@ -196,6 +196,11 @@ final class PostgresErrors {
         return isLost(error) || READ_ONLY.equals(state(error));
     }
 
+    /** Returns whether a table or function does not exist on the session's search path. */
+    static boolean isUndefined(Throwable error) {
+        return "42P01".equals(state(error)) || "42883".equals(state(error));
+    }
+
     /** Returns whether the driver, the network or the server has reported the end of the connection. */
     static boolean isClosed(Throwable error) {
         return (error instanceof R2dbcException || error instanceof IOException) && isLost(error);

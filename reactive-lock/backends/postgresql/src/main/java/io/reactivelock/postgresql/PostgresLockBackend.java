@@ -79,8 +79,7 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
         this.direct = direct;
         this.times = times;
         this.channel = "reactive_lock_" + UUID.randomUUID().toString().replace("-", "");
-        this.connections = new PostgresConnections(
-                pool, direct == null ? PooledConnections.unpooled(pool) : direct, times.replyTimeout());
+        this.connections = newConnections();
         this.signals = new PostgresSignals(connections, channel, direct != null, times.claimTime(), KEEP_ALIVE);
         this.claimer = new HandOffClaimer(connections, times.claimTime());
         this.renewal = new PostgresRenewal(connections, "reactive_lock_renew", "reactive_lock");
@@ -151,7 +150,17 @@ public final class PostgresLockBackend implements LockBackend, WaitQueue {
      *     {@link io.reactivelock.LockBackendException}
      */
     public Mono<Void> createSchema() {
-        return call(LockCalls.createSchema()).then();
+        // A pooled session may still be in the schema that its last borrower has selected.
+        return Mono.usingWhen(
+                        Mono.fromSupplier(this::newConnections),
+                        own -> own.onDedicated(LockCalls.createSchema()),
+                        PostgresConnections::close)
+                .then();
+    }
+
+    private PostgresConnections newConnections() {
+        return new PostgresConnections(
+                pool, direct == null ? PooledConnections.unpooled(pool) : direct, times.replyTimeout());
     }
 
     /**

@@ -16,6 +16,8 @@ public enum FailureReason {
     FENCE_TRIGGERS_OFF,
     /** The triggers of an enforced table on MySQL fail every write. Only {@code enforce} repairs them. */
     ENFORCED_TRIGGERS_BROKEN,
+    /** The sessions of one pool lead to several guards, or it is unknown which guard is the application's. */
+    SEVERAL_GUARDS,
     /** The failed call was to create a schema. */
     SCHEMA_NOT_CREATED,
     /** An earlier statement has failed, and the server accepts no further one in that transaction. */

@@ -62,6 +62,9 @@ public abstract class BackendConnections {
     /** Returns whether the error means that the connection was closed, so that another connection may succeed. */
     protected abstract boolean isLost(Throwable error);
 
+    /** Returns whether the session has not found one of the backend's tables or routines. */
+    protected abstract boolean lacksSchema(Throwable error);
+
     /** Tries to stop the statement that the server may still be running for a closed connection. (G12) */
     protected abstract Mono<Void> interrupt(Connection closed);
 
@@ -72,11 +75,19 @@ public abstract class BackendConnections {
     /**
      * Runs a call on a pooled connection. The call is retried if the connection is lost, because an idle connection can
      * die unnoticed. That is safe because all backend calls are idempotent. (A13)
+     *
+     * <p>An earlier borrower may have left the session in a tenant's schema. A call that does not find the tables there
+     * is repeated on the dedicated connection, which nobody else has used.
      */
     public final <T> Mono<List<T>> onPool(BackendCall<T> call) {
         Mono<List<T>> attempt = pooled.withDeadline(
                 borrowed -> runBorrowed(borrowed, call), this::checkForPacketLoss, this::queueInterrupt);
-        return translateErrors(call.lockName(), attempt.onErrorResume(this::isLost, lost -> retry(attempt, lost)));
+        return translateErrors(call.lockName(), attempt.onErrorResume(error -> {
+            if (isLost(error)) {
+                return retry(attempt, error);
+            }
+            return lacksSchema(error) ? sendOnDedicated(call) : Mono.error(error);
+        }));
     }
 
     /**
@@ -149,8 +160,11 @@ public abstract class BackendConnections {
 
     /** Runs a call on the dedicated connection, which is opened if necessary. The call is not retried. */
     public final <T> Mono<List<T>> onDedicated(BackendCall<T> call) {
-        Mono<List<T>> reply = dedicated.get().flatMap(connection -> dedicated.send(connection, call.on(connection)));
-        return translateErrors(call.lockName(), reply);
+        return translateErrors(call.lockName(), sendOnDedicated(call));
+    }
+
+    private <T> Mono<List<T>> sendOnDedicated(BackendCall<T> call) {
+        return dedicated.get().flatMap(connection -> dedicated.send(connection, call.on(connection)));
     }
 
     /** Runs a call that depends on session state, such as {@code LISTEN}, on a connection from {@link #dedicated()}. */

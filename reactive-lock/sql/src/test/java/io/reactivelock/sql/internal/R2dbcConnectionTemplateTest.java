@@ -304,6 +304,11 @@ class R2dbcConnectionTemplateTest {
         }
 
         @Override
+        protected boolean lacksSchema(Throwable error) {
+            return false;
+        }
+
+        @Override
         protected boolean isLost(Throwable error) {
             return false;
         }

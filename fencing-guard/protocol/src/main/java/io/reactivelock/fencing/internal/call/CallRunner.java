@@ -74,6 +74,7 @@ public final class CallRunner<C> {
     final ReplyTimeouts timeouts;
     private final DeadConnectionDetector detector;
     private final ConnectionTemplate<MonitoredSession<C>> connections;
+    private final HomeSchema<C> home;
     private final TextCache<UserStatement> statementCache;
     private final TextCache<UserStatement> batchCache;
 
@@ -99,6 +100,8 @@ public final class CallRunner<C> {
                 LostPackets::read,
                 new IdleConnectionValidator(this::idleTests));
         this.connections = templateFor(Mono.defer(pool::borrow));
+        this.home = new HomeSchema<>(
+                MonitoredSession.template(Mono.defer(pool::connectFresh), dialect, timeouts), dialect, schemas);
     }
 
     private ConnectionTemplate<MonitoredSession<C>> templateFor(Mono<SqlSession<C>> borrow) {
@@ -189,6 +192,22 @@ public final class CallRunner<C> {
                 description, false, null, statements, e -> dialect.translateGuardError(description, Stage.COMMIT, e));
     }
 
+    /**
+     * Runs statements that verify or change the guard's objects, in the schema where a new connection starts.
+     *
+     * @param stage {@code OPEN} if they only read, and otherwise {@code COMMIT}
+     */
+    public Mono<Void> setUp(String description, Stage stage, Function<MonitoredSession<?>, Mono<Void>> statements) {
+        return inAutoCommit(
+                description,
+                false,
+                null,
+                pooled -> home.run(pooled, description, statements),
+                e -> e instanceof NoConnectionException none
+                        ? noConnection(description, none.getCause())
+                        : dialect.translateGuardError(description, stage, e));
+    }
+
     /** Like {@link #execute}, for procedures that reject a foreign transaction themselves. */
     public <T> Mono<T> callProcedures(String description, Function<MonitoredSession<?>, Mono<T>> calls) {
         return inAutoCommit(
@@ -269,11 +288,16 @@ public final class CallRunner<C> {
      * Borrows a connection, and emits and records the schema in which it finds the guard's tables. Completes empty if
      * it finds none.
      */
-    public Mono<String> locate(String description) {
+    Mono<String> locate(String description) {
         return query(description, monitored -> {
             monitored.qualifyWith(null);
             return dialect.locate(monitored).doOnNext(found -> schemas.record(monitored.session(), found));
         });
+    }
+
+    /** Like {@link #locate}, on a fresh connection. Also completes empty if the pool allows none. */
+    Mono<String> locateHome(String description) {
+        return home.locate().onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e));
     }
 
     /**

@@ -62,6 +62,17 @@ public interface Dialect {
      */
     GuardTransaction.Plan unfenced(String description, Isolation level);
 
+    /**
+     * The statements with which {@link HomeSchema} compares two sessions.
+     *
+     * @param current selects the name of the schema in which the session creates tables, or an empty string
+     * @param guards selects the name of each schema with a guard that the user may access
+     * @param select switches the session to the quoted schema that is appended
+     */
+    record SchemaSql(String current, String guards, String select) {}
+
+    SchemaSql schemaSql();
+
     /** Queries the session's default isolation level. */
     Mono<Isolation> isolation(MonitoredSession<?> monitored);
 

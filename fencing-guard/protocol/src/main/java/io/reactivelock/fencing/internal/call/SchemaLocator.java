@@ -16,8 +16,9 @@ import reactor.util.Loggers;
  * session's schema, and the guard's statements must still reach the same fences. {@link CallRunner} and
  * {@code ApplicationTransaction} use it. Thread-safe.
  *
- * <p>The schema is recorded for each physical connection, because a routing pool can lead to several guards. If two
- * sessions report different schemas, the pool is ambiguous, and each checkout needs its own query.
+ * <p>If the pool has one database, all its sessions use the schema that {@link HomeSchema} has found. Otherwise, the
+ * schema is recorded for each physical connection, because a routing pool can lead to several guards. If two sessions
+ * report different schemas, the pool is ambiguous, and each checkout needs its own query.
  */
 public final class SchemaLocator {
     private static final Logger LOG = Loggers.getLogger(SchemaLocator.class);
@@ -26,12 +27,19 @@ public final class SchemaLocator {
     private final Set<Object> sessions = Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
 
     private volatile @Nullable String schema;
+    private volatile @Nullable String home;
     private volatile boolean isAmbiguous;
 
     /** Returns the quoted schema of the pool, or null if no session has seen one, or if there are several. */
     @Nullable
     String ofPool() {
         return schema;
+    }
+
+    /** Returns the quoted schema that applies to all sessions, or null if none is known to. */
+    @Nullable
+    String home() {
+        return home;
     }
 
     public boolean isAmbiguous() {
@@ -42,7 +50,17 @@ public final class SchemaLocator {
     @Nullable
     String of(SqlSession<?> session) {
         String known = schema;
-        return known != null && sessions.contains(session.identity()) ? known : null;
+        return known != null && (home != null || sessions.contains(session.identity())) ? known : null;
+    }
+
+    /** Records the schema in which a fresh connection finds the guard. */
+    synchronized void settle(SqlSession<?> session, String found) {
+        if ("".equals(session.address()) && !isAmbiguous) {
+            schema = found;
+            home = found;
+        } else {
+            record(session, found);
+        }
     }
 
     /**
@@ -50,6 +68,9 @@ public final class SchemaLocator {
      * warning, and makes the pool ambiguous for good.
      */
     synchronized void record(SqlSession<?> session, String found) {
+        if (home != null) {
+            return;
+        }
         if (schema != null && !schema.equals(found)) {
             LOG.warn(
                     "The connections of one pool see different fencing guards, in {} and {}. Holders exclude each other"
@@ -82,9 +103,10 @@ public final class SchemaLocator {
         }
         Mono<String> ofSession =
                 dialect.locate(monitored).onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e));
-        Mono<String> cached = Mono.justOrEmpty(schema);
-        Mono<String> ofPool = cached.switchIfEmpty(runner.locate(description));
-        return (state.mayHaveLeftSchema() ? ofPool.switchIfEmpty(ofSession) : ofSession.switchIfEmpty(cached))
+        Mono<String> ofHome =
+                Mono.justOrEmpty(schema).switchIfEmpty(isAmbiguous ? Mono.empty() : runner.locateHome(description));
+        Mono<String> ofPool = ofHome.switchIfEmpty(runner.locate(description));
+        return (state.mayHaveLeftSchema() ? ofPool.switchIfEmpty(ofSession) : ofSession.switchIfEmpty(ofHome))
                 .doOnNext(found -> record(monitored.session(), found))
                 // An aborted transaction rejects every query, but must still be able to roll back or to recover.
                 .onErrorResume(

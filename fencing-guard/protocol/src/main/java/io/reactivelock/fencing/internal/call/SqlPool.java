@@ -30,6 +30,14 @@ public interface SqlPool<C> extends ProbeSource<C> {
         return List.of(Mono.defer(this::borrow));
     }
 
+    /**
+     * Opens a connection that no borrower has changed, with the pool's settings for the schema. Fails with an
+     * {@link UnsupportedOperationException} if that is impossible with this pool.
+     */
+    default Mono<SqlSession<C>> connectFresh() {
+        return Mono.error(UnsupportedOperationException::new);
+    }
+
     /** Returns a session on a caller's connection. The protocol never closes it. */
     SqlSession<C> ofCaller(C connection);
 }

@@ -7,7 +7,6 @@ import com.zaxxer.hikari.pool.HikariPool;
 import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
@@ -39,6 +38,11 @@ final class HikariKind implements PoolKind {
     @Override
     public Optional<Connection> connect(Object pool) throws SQLException {
         return Optional.of(PoolAccess.of(pool).logIn());
+    }
+
+    @Override
+    public Optional<Connection> connectFresh(Object pool) throws SQLException {
+        return Optional.of(PoolAccess.of(pool).connect());
     }
 
     @Override
@@ -124,30 +128,7 @@ final class HikariKind implements PoolKind {
 
         @Override
         public Connection connect() throws SQLException {
-            Connection connection = logIn();
-            try {
-                prepare(connection);
-                return connection;
-            } catch (SQLException | RuntimeException e) {
-                connection.close();
-                throw e;
-            }
-        }
-
-        /** Turns auto-commit on, and applies the settings that decide which tables a statement finds. */
-        private void prepare(Connection connection) throws SQLException {
-            connection.setAutoCommit(true);
-            if (pool.getCatalog() != null) {
-                connection.setCatalog(pool.getCatalog());
-            }
-            if (pool.getSchema() != null) {
-                connection.setSchema(pool.getSchema());
-            }
-            if (pool.getConnectionInitSql() != null) {
-                try (Statement statement = connection.createStatement()) {
-                    statement.execute(pool.getConnectionInitSql());
-                }
-            }
+            return PoolSetUp.apply(logIn(), pool.getCatalog(), pool.getSchema(), pool.getConnectionInitSql());
         }
 
         @Override

@@ -50,13 +50,29 @@ public final class KnownPools {
      * @return empty if the pool is unknown, or if its version or settings do not allow this
      */
     public static Optional<Connection> connectOutside(DataSource source) throws SQLException {
+        return connect(source, false);
+    }
+
+    /**
+     * Opens a connection outside the pool that starts in the same schema as the pool's new connections. A pooled one
+     * may still be in the schema that its last borrower has selected.
+     *
+     * @return empty if the pool is unknown, or if its settings cannot be reproduced
+     */
+    public static Optional<Connection> connectFresh(DataSource source) throws SQLException {
+        return connect(source, true);
+    }
+
+    private static Optional<Connection> connect(DataSource source, boolean appliesSettings) throws SQLException {
         // The pool is looked up each time, because a data source may replace it to change the password.
         Found found = find(source).orElse(null);
         if (found == null) {
             return Optional.empty();
         }
         try {
-            return found.kind().connect(found.pool());
+            return appliesSettings
+                    ? found.kind().connectFresh(found.pool())
+                    : found.kind().connect(found.pool());
         } catch (InvocationTargetException e) {
             throw e.getCause() instanceof SQLException driverError
                     ? driverError
@@ -68,7 +84,7 @@ public final class KnownPools {
         }
     }
 
-    /** Returns the JDBC URL of an Agroal pool without connecting. A wrapper has none, because it may be a router. */
+    /** Returns the JDBC URL of a pool without connecting. A wrapper has none, because it may be a router. */
     public static Optional<String> url(DataSource source) {
         for (PoolKind kind : ALL) {
             try {

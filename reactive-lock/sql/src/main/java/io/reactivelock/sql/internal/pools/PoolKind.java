@@ -33,6 +33,15 @@ interface PoolKind {
     Optional<Connection> connect(Object pool) throws SQLException, ReflectiveOperationException;
 
     /**
+     * Like {@link #connect}, in auto-commit mode and with the pool's catalog, schema and init SQL.
+     *
+     * @return empty if this adapter cannot reproduce these settings
+     */
+    default Optional<Connection> connectFresh(Object pool) throws SQLException, ReflectiveOperationException {
+        return Optional.empty();
+    }
+
+    /**
      * Begins an eviction. The caller then closes the physical connection, and calls {@link Eviction#finish}.
      *
      * @param pool the pool of this kind behind the data source, or null if there is none or a wrapper hides it

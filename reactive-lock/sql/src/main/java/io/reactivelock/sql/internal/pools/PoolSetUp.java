@@ -8,6 +8,7 @@ import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.sql.Statement;
 import javax.sql.DataSource;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ends the transaction that a pool's own set-up statements leave open on PostgreSQL.
@@ -30,6 +31,36 @@ public final class PoolSetUp {
             "Set isolateInternalQueries, and name the schema with currentSchema in the URL";
 
     private PoolSetUp() {}
+
+    /**
+     * Turns auto-commit on for a connection outside a pool, and applies the pool's settings that decide which tables a
+     * statement finds. Returns the connection, or closes it and throws.
+     */
+    static Connection apply(
+            Connection connection, @Nullable String catalog, @Nullable String schema, @Nullable String... initSql)
+            throws SQLException {
+        try {
+            connection.setAutoCommit(true);
+            if (catalog != null) {
+                connection.setCatalog(catalog);
+            }
+            if (schema != null) {
+                connection.setSchema(schema);
+            }
+            for (String sql : initSql) {
+                if (sql != null) {
+                    try (Statement statement = connection.createStatement()) {
+                        statement.execute(sql);
+                    }
+                }
+            }
+            return connection;
+        } catch (SQLException | RuntimeException e) {
+            try (connection) {
+                throw e;
+            }
+        }
+    }
 
     /**
      * Commits the pool's set-up transaction, as the first commit of any borrower would. A transaction that has written

@@ -8,6 +8,7 @@ import io.reactivelock.shared.internal.reflection.ForeignMember;
 import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.lang.reflect.Proxy;
 import java.sql.Connection;
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,8 @@ final class TomcatKind implements PoolKind {
 
     private static final ForeignType POOL_TYPE = named(PACKAGE + "DataSourceProxy");
     private static final ForeignMember SETTINGS = method(POOL_TYPE, "getPoolProperties");
+    private static final ForeignMember URL = method(POOL_TYPE, "getUrl");
+    private static final ForeignMember INIT_SQL = method(POOL_TYPE, "getInitSQL");
     private static final ForeignMember GET_POOL = method(POOL_TYPE, "getPool");
 
     private static final ForeignType POOLED_TYPE = named(PACKAGE + "PooledConnection");
@@ -51,6 +54,18 @@ final class TomcatKind implements PoolKind {
         Object pooled = NEW_POOLED.callFrom(pool.getClass(), SETTINGS.of(pool), GET_POOL.of(pool));
         CONNECT.of(pooled);
         return Optional.ofNullable((Connection) CONNECTION.of(pooled));
+    }
+
+    /** {@link #connect} has applied the catalog. The pool has no setting for the schema. */
+    @Override
+    public Optional<Connection> connectFresh(Object pool) throws SQLException, ReflectiveOperationException {
+        String initSql = (String) INIT_SQL.of(pool);
+        return Optional.of(PoolSetUp.apply(connect(pool).orElseThrow(), null, null, initSql));
+    }
+
+    @Override
+    public Optional<String> url(Object pool) throws ReflectiveOperationException {
+        return Optional.ofNullable((String) URL.of(pool));
     }
 
     @Override
