@@ -14,6 +14,9 @@
  *       lost, {@code IdleConnectionValidator} checks the rest of the pool.
  * </ol>
  *
+ * <p>Before a framework creates a schema, {@code SchemaSite} inspects its place. {@code SchemaOwner} installs it as a
+ * migration tool's user.
+ *
  * <p>The subpackage {@code pools} has the code for specific JDBC pools, and {@code drivers} the code for specific
  * drivers.
  */

@@ -1,7 +1,6 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
-import io.reactivelock.spi.LockBackend;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.Map;
@@ -46,11 +45,7 @@ final class Boot3HealthAutoConfiguration {
 
         @Override
         public Object getObject() {
-            LockHealth health = new LockHealth(
-                    beans.getBean(LockClient.class),
-                    beans.getBeanProvider(LockBackend.class).getIfUnique(),
-                    beans.getBean(LockActivity.class),
-                    beans);
+            LockHealth health = new LockHealth(beans.getBean(LockActivity.class), beans);
             return Proxy.newProxyInstance(
                     beans.getBeanClassLoader(), new Class<?>[] {getObjectType()}, (proxy, method, arguments) -> {
                         if (method.isDefault()) {

@@ -9,14 +9,14 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.BiFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.support.AopUtils;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import reactor.core.publisher.Mono;
 
 /** The health check, which pings the backend. It takes no lock, because a held lock says nothing about health. */
-record LockHealth(
-        LockClient locks, @Nullable LockBackend backend, LockActivity activity, ConfigurableListableBeanFactory beans) {
+record LockHealth(LockActivity activity, ConfigurableListableBeanFactory beans) {
     /** Short, because the caller of the health endpoint waits for the ping. */
     private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
 
@@ -25,13 +25,19 @@ record LockHealth(
      */
     <T> Mono<T> check(BiFunction<@Nullable Throwable, Map<String, Object>, T> report) {
         // An application that takes no locks is healthy even if the lock store is down.
-        Mono<Void> ping = Mono.defer(
-                () -> activity.groups().isEmpty() && !LockUse.ofLocks(beans) ? Mono.empty() : locks.ping(PING_TIMEOUT));
+        Mono<Void> ping = Mono.defer(() -> activity.groups().isEmpty() && !LockUse.ofLocks(beans)
+                ? Mono.empty()
+                : beans.getBean(LockClient.class).ping(PING_TIMEOUT));
         return ping.materialize().map(end -> report.apply(end.getThrowable(), details()));
     }
 
     private Map<String, Object> details() {
         Map<String, Object> details = new LinkedHashMap<>();
+        // A lazy backend could connect, so it is reported only once the application has used it.
+        LockBackend backend = Stream.of(beans.getBeanNamesForType(LockBackend.class, false, false))
+                        .allMatch(beans::containsSingleton)
+                ? beans.getBeanProvider(LockBackend.class).getIfUnique()
+                : null;
         if (backend != null) {
             details.put("backend", AopUtils.getTargetClass(backend).getSimpleName());
             details.put("consistency", backend.consistency());

@@ -1,8 +1,6 @@
 package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
-import io.reactivelock.spi.LockBackend;
-import org.springframework.beans.factory.ObjectProvider;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.autoconfigure.AutoConfiguration;
 import org.springframework.boot.autoconfigure.condition.ConditionalOnBooleanProperty;
@@ -28,11 +26,8 @@ final class LockHealthContributorAutoConfiguration {
     @Bean
     @ConditionalOnMissingBean(name = {"reactiveLockHealthIndicator", "reactiveLockHealthContributor"})
     ReactiveHealthContributor reactiveLockHealthContributor(
-            LockClient locks,
-            ObjectProvider<LockBackend> backend,
-            LockActivity activity,
-            ConfigurableListableBeanFactory beans) {
-        return new LockHealthIndicator(new LockHealth(locks, backend.getIfUnique(), activity, beans));
+            LockActivity activity, ConfigurableListableBeanFactory beans) {
+        return new LockHealthIndicator(new LockHealth(activity, beans));
     }
 
     private static final class LockHealthIndicator extends AbstractReactiveHealthIndicator {

@@ -16,6 +16,7 @@ import org.springframework.boot.autoconfigure.condition.ConditionalOnSingleCandi
 import org.springframework.boot.context.properties.EnableConfigurationProperties;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Import;
+import org.springframework.context.annotation.Lazy;
 
 /** Auto-configuration of the {@code locks} endpoint. */
 @AutoConfiguration(afterName = "io.reactivelock.spring.client.ReactiveLockAutoConfiguration")
@@ -30,7 +31,7 @@ final class LocksEndpointAutoConfiguration {
     @ConditionalOnMissingBean
     LocksEndpoint reactiveLockEndpoint(
             LockActivity activity,
-            LockClient locks,
+            @Lazy LockClient locks,
             ObjectProvider<PoolReport> pools,
             ObjectProvider<SanitizingFunction> sanitizingFunctions,
             LocksEndpointProperties properties) {

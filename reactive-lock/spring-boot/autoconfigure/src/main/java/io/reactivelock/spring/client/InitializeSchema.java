@@ -1,6 +1,9 @@
 package io.reactivelock.spring.client;
 
+import io.reactivelock.spring.internal.StrippingBindHandler;
 import org.jspecify.annotations.Nullable;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.core.env.Environment;
 
 /** Modes for creating this library's schemas. */
 enum InitializeSchema {
@@ -14,5 +17,13 @@ enum InitializeSchema {
      */
     boolean isAlwaysUnless(@Nullable InitializeSchema own) {
         return (own == null ? this : own) == ALWAYS;
+    }
+
+    /** Returns whether the application has chosen a mode itself, for one schema or for all. */
+    static boolean isSetExplicitly(BeanFactory beans, @Nullable InitializeSchema own) {
+        return own != null
+                || StrippingBindHandler.binder(beans.getBean("environment", Environment.class))
+                        .bind("reactive-lock.initialize-schema", InitializeSchema.class)
+                        .isBound();
     }
 }

@@ -5,7 +5,9 @@ import io.reactivelock.shared.internal.FailureReason;
 import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.GuardSchema;
+import io.reactivelock.spring.internal.databases.SchemaInstaller;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -17,8 +19,8 @@ import reactor.util.Loggers;
 
 /**
  * Creates the schema of the auto-configured SQL lock store if it is missing or outdated: at startup if the application
- * uses locks, and whenever an acquire misses it. The latter covers a database that was unreachable at startup, an
- * acquire during bean creation, and a test that cleans its database. Thread-safe.
+ * uses locks, and whenever an acquire misses it. The latter covers a database that was unreachable at startup, one
+ * that has awaited its first migration, an acquire during bean creation, and a test that cleans its database. Thread-safe.
  */
 final class LockSchema implements SmartInitializingSingleton {
     private static final Logger LOG = Loggers.getLogger(LockSchema.class);
@@ -27,42 +29,74 @@ final class LockSchema implements SmartInitializingSingleton {
     private volatile @Nullable SchemaSetUp setUp;
     private volatile @Nullable SchemaSetUp creation;
 
+    /** Null if startup creates the schema even in a database that awaits its first migration. */
+    private volatile @Nullable SchemaInstaller patient;
+
     LockSchema(ConfigurableListableBeanFactory beans) {
         this.beans = beans;
     }
 
-    /** Registers the backend. Call it only after the application's migrations have run. */
-    void manage(LockBackend backend, Mono<Void> createSchema) {
-        SchemaSetUp script = new SchemaSetUp(SqlSchema.creatingForLocks(createSchema));
+    /**
+     * Registers the backend. Call it only after the application's migrations have run.
+     *
+     * @param pool the backend's {@code DataSource} or {@code ConnectionFactory}
+     * @param own the mode that the application has set for this schema
+     */
+    void manage(LockBackend backend, Mono<Void> createSchema, Object pool, @Nullable InitializeSchema own) {
+        SchemaInstaller installer =
+                new SchemaInstaller(beans, SqlSchema.LOCKS, pool, InitializeSchema.isSetExplicitly(beans, own));
+        SchemaSetUp script = new SchemaSetUp(installer.install(SqlSchema.creatingForLocks(createSchema)));
         creation = script;
+        patient = installer;
         setUp = new SchemaSetUp(Mono.defer(() -> StartupChecks.probeLockSchema(backend))
-                .onErrorResume(SqlSchema.LOCKS::isMissing, missing -> script.repeat()));
+                .onErrorResume(
+                        e -> SqlSchema.LOCKS.isMissing(e) || SqlSchema.mayHideMissingObject(e),
+                        missing -> script.repeat()));
+    }
+
+    /** For a router's default target, which often holds nothing but the locks, so that no migration ever comes. */
+    void ignoreMigrations() {
+        patient = null;
+    }
+
+    /** Returns whether the first acquire in an empty database creates this schema, and with it the guard's. */
+    static boolean isCreatedByFirstCall(ConfigurableListableBeanFactory beans) {
+        return beans.getBeansOfType(LockSchema.class, false, false).values().stream()
+                .anyMatch(schema -> schema.patient != null);
     }
 
     @Override
     public void afterSingletonsInstantiated() {
         if (LockUse.ofLocks(beans)) {
             beans.getBeansOfType(LockBackend.class, false, false); // makes a lazy backend register
-            StartUp.await(prepare());
+            StartUp.await(prepare(Mono.empty()));
         }
     }
 
-    /** Fails only if the schema cannot be created. The check at the end of startup reports any other failure. */
-    Mono<Void> prepare() {
+    /**
+     * Sets the schema up and then runs a check, unless the database awaits its first migration. The setup fails only if
+     * the schema cannot be created, because the check at the end of startup reports any other failure.
+     */
+    Mono<Void> prepare(Mono<Void> check) {
         SchemaSetUp steps = setUp;
-        return steps == null
-                ? Mono.empty()
-                : steps.run()
-                        .onErrorResume(
-                                failure -> !cannotCreate(failure),
-                                failure -> Mono.fromRunnable(
-                                        () -> LOG.debug("Could not set up the schema of the locks yet", failure)));
+        if (steps == null) {
+            return check;
+        }
+        Mono<Void> checked = steps.run()
+                .onErrorResume(
+                        failure -> !cannotCreate(failure),
+                        failure -> Mono.fromRunnable(
+                                () -> LOG.debug("Could not set up the schema of the locks yet", failure)))
+                .then(check);
+        SchemaInstaller installer = patient;
+        return installer == null || steps.hasSucceeded() ? checked : installer.afterMigration(checked);
     }
 
     private static boolean cannotCreate(Throwable failure) {
-        return FailureReason.SCHEMA_NOT_CREATED.isOf(failure)
-                && failure instanceof LockBackendException known
-                && known.kind() == LockBackendException.Kind.PERMANENT;
+        return failure instanceof StartupException
+                || (FailureReason.SCHEMA_NOT_CREATED.isOf(failure)
+                        && failure instanceof LockBackendException known
+                        && known.kind() == LockBackendException.Kind.PERMANENT);
     }
 
     /** Returns the backend for the lock client. */

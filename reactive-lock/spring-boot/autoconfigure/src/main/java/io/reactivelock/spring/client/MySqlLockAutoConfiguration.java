@@ -63,10 +63,10 @@ public final class MySqlLockAutoConfiguration {
     @DependsOnDatabaseInitialization
     MySqlLockBackend reactiveLockBackend(
             ConnectionFactory pool, MySqlLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
-        MySqlLockBackend backend =
-                properties.configured(MySqlLockBackend.create(SqlDatabase.MYSQL.requireForLocks(pool)));
+        ConnectionFactory factory = SqlDatabase.MYSQL.requireForLocks(pool);
+        MySqlLockBackend backend = properties.configured(MySqlLockBackend.create(factory));
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
-            schema.manage(backend, backend.createSchema());
+            schema.manage(backend, backend.createSchema(), factory, properties.initializeSchema());
         }
         return backend;
     }

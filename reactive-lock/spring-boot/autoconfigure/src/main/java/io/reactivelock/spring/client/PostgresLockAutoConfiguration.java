@@ -55,10 +55,10 @@ public final class PostgresLockAutoConfiguration {
     @DependsOnDatabaseInitialization
     PostgresLockBackend reactiveLockBackend(
             ConnectionFactory pool, PostgresLockProperties properties, ReactiveLockProperties all, LockSchema schema) {
-        PostgresLockBackend backend =
-                properties.configured(PostgresLockBackend.create(SqlDatabase.POSTGRESQL.requireForLocks(pool)));
+        ConnectionFactory factory = SqlDatabase.POSTGRESQL.requireForLocks(pool);
+        PostgresLockBackend backend = properties.configured(PostgresLockBackend.create(factory));
         if (all.initializeSchema().isAlwaysUnless(properties.initializeSchema())) {
-            schema.manage(backend, backend.createSchema());
+            schema.manage(backend, backend.createSchema(), factory, properties.initializeSchema());
         }
         return backend;
     }

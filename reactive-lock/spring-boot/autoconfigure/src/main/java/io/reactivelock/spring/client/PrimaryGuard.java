@@ -7,6 +7,7 @@ import io.reactivelock.spring.internal.FencingPolicy;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.GuardSchema;
+import io.reactivelock.spring.internal.databases.SchemaInstaller;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import java.time.Duration;
 import org.springframework.beans.factory.DisposableBean;
@@ -27,7 +28,8 @@ import reactor.util.retry.Retry;
 /**
  * The guard of a primary pool, and the setup of its database. The setup verifies the schema, runs the script only if
  * the schema is missing or outdated, and enforces the configured tables. It happens at startup if the application uses
- * fencing. If the database is unreachable then, each fenced call repeats it until it succeeds. Thread-safe.
+ * fencing. If the database is unreachable then, each fenced call repeats it until it succeeds. The
+ * first call also makes up for a setup that has waited for a migration. Thread-safe.
  *
  * <p>The guard is <em>required</em> if the application injects it or enforces a table. Otherwise, an excluded pool gets
  * none, and with locks in memory, neither does a database in which the schema cannot be created.
@@ -60,6 +62,9 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
 
     /** Emits the guard. Subscribed only if the database has one. */
     abstract Mono<FencingGuard> guard();
+
+    /** Returns the guard's {@code DataSource} or {@code ConnectionFactory}. Called only if the database has a guard. */
+    abstract Object pool();
 
     abstract boolean isExcluded();
 
@@ -120,7 +125,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
     }
 
     private void awaitSetUp() {
-        StartUp.await(setUp.run()
+        StartUp.await(afterMigration(setUp.run())
                 .onErrorResume(
                         failure -> !isFatal(failure),
                         failure -> Mono.fromRunnable(() -> {
@@ -135,24 +140,45 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
     /** Serves the code that injects a guard or a client, whose calls do not repeat the setup. */
     private void retryInBackground() {
         isRetrying = true;
-        retries.update(setUp.run()
+        retries.update(afterMigration(setUp.run())
                 .retryWhen(Retry.backoff(Long.MAX_VALUE, FIRST_RETRY)
                         .maxBackoff(LONGEST_RETRY)
                         .filter(failure -> !isFatal(failure)))
-                .subscribe(null, failure -> LOG.error("Could not set up the schema of the fencing guard", failure)));
+                .subscribe(
+                        null,
+                        failure -> LOG.error("Could not set up the schema of the fencing guard", failure),
+                        () -> isRetrying = false));
+    }
+
+    /** Lets a step wait for the application's migrations, if every use of the guard would repeat the setup. */
+    private Mono<Void> afterMigration(Mono<Void> step) {
+        isUsed = true; // even if the step waits, so that the lock store's first call repairs this schema too
+        boolean isRepeated = !isRequired
+                && !LockUse.ofGuard(beans)
+                && (!LockUse.ofFenceThroughClient(beans) || LockSchema.isCreatedByFirstCall(beans));
+        return createsSchema && isRepeated && !setUp.hasSucceeded()
+                ? installer().afterMigration(step)
+                : step;
+    }
+
+    private SchemaInstaller installer() {
+        return new SchemaInstaller(
+                beans, SqlSchema.GUARD, pool(), InitializeSchema.isSetExplicitly(beans, properties.initializeSchema()));
     }
 
     /** Returns false if the database may recover a moment later. */
     private static boolean isFatal(Throwable failure) {
         return failure instanceof InvalidConfigurationPropertyValueException
                 || SqlSchema.GUARD.isMissing(failure)
+                || FailureReason.SEVERAL_GUARDS.isOf(failure)
                 || cannotCreate(failure);
     }
 
     private static boolean cannotCreate(Throwable failure) {
-        return FailureReason.SCHEMA_NOT_CREATED.isOf(failure)
-                && failure instanceof FencingGuardException known
-                && known.kind() == FencingGuardException.Kind.PERMANENT;
+        return failure instanceof StartupException
+                || (FailureReason.SCHEMA_NOT_CREATED.isOf(failure)
+                        && failure instanceof FencingGuardException known
+                        && known.kind() == FencingGuardException.Kind.PERMANENT);
     }
 
     private Mono<Void> steps() {
@@ -162,7 +188,9 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
         Mono<Void> schema = createsSchema || isOptional
                 ? verifySchema()
                         .onErrorComplete(FailureReason.ENFORCED_TRIGGERS_BROKEN::isOf)
-                        .onErrorResume(e -> createsSchema && SqlSchema.GUARD.isMissing(e), e -> createSchema())
+                        .onErrorResume(
+                                e -> createsSchema && SqlSchema.GUARD.isMissing(e),
+                                e -> installer().install(createSchema()))
                 : Mono.empty();
         return schema.thenReturn(false)
                 .onErrorReturn(e -> isOptional && (FailureReason.SCHEMA_ABSENT.isOf(e) || cannotCreate(e)), true)
@@ -209,8 +237,8 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
         if (lacksSchema) {
             setUp.invalidate();
         }
-        StartUp.await(SqlSchema.requireForGuard(
-                setUp.run().then(Mono.defer(() -> lacksSchema ? Mono.empty() : verifySchema()))));
+        StartUp.await(afterMigration(SqlSchema.requireForGuard(
+                setUp.run().then(Mono.defer(() -> lacksSchema ? Mono.empty() : verifySchema())))));
     }
 
     @Override

@@ -14,7 +14,6 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 import org.springframework.beans.factory.InitializingBean;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.sql.init.dependency.AbstractBeansOfTypeDatabaseInitializerDetector;
@@ -29,7 +28,10 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
     private static final String GUARD_BEAN = "reactiveLockFencingGuard";
 
     private final Guards guards;
-    private final @Nullable StartupException unavailableReason;
+
+    /** Lazy, because a mock, or a router without a default target, has no metadata. */
+    private final Supplier<Optional<StartupException>> unavailableReason;
+
     private final boolean isExcluded;
     private final FencingGuardOptions options;
 
@@ -43,7 +45,7 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
             InitializeSchema all) {
         super(beans, properties, all);
         this.guards = new Guards(pool, beans.getBeanClassLoader());
-        this.unavailableReason = guards.whyUnavailable().orElse(null);
+        this.unavailableReason = SingletonSupplier.of(guards::whyUnavailable);
         this.options = properties.options();
         this.unobserved = SingletonSupplier.of(() -> guards.create(options));
         // Every other pool needs this guard too, because it sees only leases whose fence has advanced.
@@ -73,9 +75,13 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
 
     /** Emits the guard of the annotated methods, or completes empty if no pool has to see their leases. */
     Mono<FencingGuard> forMethods() {
+        return Mono.defer(SingletonSupplier.of(this::chooseGuard)::obtain);
+    }
+
+    private Mono<FencingGuard> chooseGuard() {
         boolean isOnlyPoolInMemory =
                 isInMemory() && beans.getBeanNamesForType(ConnectionFactory.class, true, false).length == 1;
-        return unavailableReason == null
+        return whyUnavailable().isEmpty()
                         || isExcluded
                         || isOnlyPoolInMemory
                         || FencingPolicy.toleratesMissingGuard(beans)
@@ -98,7 +104,12 @@ final class PrimaryR2dbcGuard extends PrimaryGuard implements InitializingBean {
 
     @Override
     public Optional<StartupException> whyUnavailable() {
-        return Optional.ofNullable(unavailableReason);
+        return unavailableReason.get();
+    }
+
+    @Override
+    Object pool() {
+        return guards.pool();
     }
 
     @Override

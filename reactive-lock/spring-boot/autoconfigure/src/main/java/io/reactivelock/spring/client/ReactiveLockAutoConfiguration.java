@@ -191,8 +191,11 @@ public final class ReactiveLockAutoConfiguration {
     @Bean
     @ConditionalOnSingleCandidate(LockClient.class)
     LockWarmUp reactiveLockWarmUp(
-            LockClient client, ReactiveLockProperties properties, ConfigurableListableBeanFactory beans) {
-        return new LockWarmUp(client, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
+            ObjectProvider<LockClient> client,
+            ReactiveLockProperties properties,
+            ConfigurableListableBeanFactory beans) {
+        return new LockWarmUp(
+                client::getObject, () -> LockUse.ofLocks(beans), properties.warmUp(), properties.warmUpTimeout());
     }
 
     /**

@@ -29,6 +29,11 @@ final class SchemaSetUp {
         });
     }
 
+    boolean hasSucceeded() {
+        Attempt known = current.get();
+        return known != null && known.hasSucceeded;
+    }
+
     /** Runs the steps again, or joins the running attempt. */
     Mono<Void> repeat() {
         return Mono.fromRunnable(this::invalidate).then(run());

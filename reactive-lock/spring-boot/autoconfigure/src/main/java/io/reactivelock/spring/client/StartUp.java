@@ -7,9 +7,13 @@ import io.reactivelock.spring.client.ReactiveLockProperties.WarmUp;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.SqlSchema;
+import io.reactivelock.sql.internal.RetryingExecutor;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
 import org.springframework.boot.ApplicationArguments;
 import org.springframework.boot.ApplicationRunner;
@@ -39,18 +43,34 @@ final class StartUp {
     }
 
     /**
+     * Calls a data source on a new thread, and waits for the result. A router then sees no tenant, as on the library's
+     * own threads, although a startup task may have left one on the calling thread.
+     */
+    static <T> T withoutThreadLocals(Supplier<T> call) {
+        try {
+            return CompletableFuture.supplyAsync(
+                            call,
+                            task -> RetryingExecutor.newThread("reactive-lock-startup", task)
+                                    .start())
+                    .join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof RuntimeException failure ? failure : e;
+        }
+    }
+
+    /**
      * Runner that connects to the backend before the application's own runners start and before it reports ready. On a
      * busy machine, connecting would use up much of the first acquire's wait time.
      */
     static final class LockWarmUp implements ApplicationRunner, Ordered {
         private static final Logger LOG = Loggers.getLogger(LockWarmUp.class);
 
-        private final LockClient client;
+        private final Supplier<LockClient> client;
         private final BooleanSupplier isUsed;
         private final WarmUp warmUp;
         private final Duration timeout;
 
-        LockWarmUp(LockClient client, BooleanSupplier isUsed, WarmUp warmUp, Duration timeout) {
+        LockWarmUp(Supplier<LockClient> client, BooleanSupplier isUsed, WarmUp warmUp, Duration timeout) {
             this.isUsed = isUsed;
             this.client = client;
             this.warmUp = warmUp;
@@ -72,7 +92,8 @@ final class StartUp {
         private Mono<Void> connected() {
             Mono<Void> late = Mono.error(
                     () -> StartupException.unreachable("no connection within " + Texts.duration(timeout), null));
-            return client.connect()
+            return client.get()
+                    .connect()
                     .timeout(timeout, late)
                     .onErrorMap(e -> e instanceof StartupException
                             ? e
@@ -114,11 +135,9 @@ final class StartUp {
                     beans,
                     type,
                     backend -> LockUse.ofLocks(beans)
-                            ? beans.getBeanProvider(LockSchema.class).stream()
-                                    .map(LockSchema::prepare)
-                                    .findAny()
-                                    .orElse(Mono.empty())
-                                    .then(SqlSchema.requireForLocks(backend))
+                            ? beans.getBeanProvider(LockSchema.class)
+                                    .getIfAvailable(() -> new LockSchema(beans))
+                                    .prepare(SqlSchema.requireForLocks(backend))
                             : Mono.empty());
         }
 

@@ -37,7 +37,7 @@ final class MigrationDataSource extends DelegatingDataSource {
     static boolean mayBeNeededFor(DataSource source) {
         try (Connection connection = source.getConnection()) {
             return Set.of("postgresql", "mysql", "mariadb").contains(productOf(connection));
-        } catch (SQLException | IllegalStateException unreachable) { // a router may have no default target
+        } catch (SQLException | RuntimeException unreachable) { // a router may have no default target
             return true;
         }
     }

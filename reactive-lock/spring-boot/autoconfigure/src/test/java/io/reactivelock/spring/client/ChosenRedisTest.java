@@ -3,6 +3,7 @@ package io.reactivelock.spring.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.zaxxer.hikari.HikariDataSource;
+import io.reactivelock.LockClient;
 import io.reactivelock.jdbc.JdbcLockBackend;
 import io.reactivelock.redis.RedisLockBackend;
 import io.reactivelock.spi.LockBackend;
@@ -38,7 +39,10 @@ class ChosenRedisTest {
 
     @Test
     void keepsItsLocksInTheDatabaseUnlessThePropertyNamesRedis(CapturedOutput output) {
-        runner.run(context -> assertThat(context).getBean(LockBackend.class).isInstanceOf(JdbcLockBackend.class));
+        runner.run(context -> {
+            assertThat(context).getBean(LockClient.class).isNotNull(); // on JDBC, it is lazy
+            assertThat(context).getBean(LockBackend.class).isInstanceOf(JdbcLockBackend.class);
+        });
         runner.withPropertyValues("reactive-lock.store=redis")
                 .run(context -> assertThat(context).getBean(LockBackend.class).isInstanceOf(RedisLockBackend.class));
         runner.withPropertyValues("reactive-lock.store=REDIS", "reactive-lock.redis.url=redis://127.0.0.1:1")

@@ -109,8 +109,14 @@ final class R2dbcShop implements AutoCloseable {
     }
 
     ConnectionPool pool(ConnectionFactory driver) {
-        ConnectionPool pool = new ConnectionPool(
-                ConnectionPoolConfiguration.builder(driver).initialSize(0).build());
+        return pool(driver, 10);
+    }
+
+    ConnectionPool pool(ConnectionFactory driver, int size) {
+        ConnectionPool pool = new ConnectionPool(ConnectionPoolConfiguration.builder(driver)
+                .initialSize(0)
+                .maxSize(size)
+                .build());
         pools.add(pool);
         return pool;
     }
@@ -121,6 +127,7 @@ final class R2dbcShop implements AutoCloseable {
     }
 
     void start(Consumer<GenericApplicationContext> factories, String... properties) {
+        boolean hasUrl = Stream.of(properties).anyMatch(property -> property.startsWith("spring.r2dbc.url="));
         context = Applications.start(
                 beans -> {
                     factories.accept(beans);
@@ -128,7 +135,9 @@ final class R2dbcShop implements AutoCloseable {
                     beans.registerBean(
                             R2dbcTransactionManager.class, () -> new R2dbcTransactionManager(managed(beans)));
                 },
-                Stream.concat(Stream.of("spring.r2dbc.url=r2dbc:postgresql:"), Stream.of(properties))
+                Stream.concat(
+                                hasUrl ? Stream.empty() : Stream.of("spring.r2dbc.url=r2dbc:postgresql:"),
+                                Stream.of(properties))
                         .toArray(String[]::new));
     }
 

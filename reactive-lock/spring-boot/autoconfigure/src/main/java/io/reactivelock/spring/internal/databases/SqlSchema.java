@@ -3,11 +3,13 @@ package io.reactivelock.spring.internal.databases;
 import io.r2dbc.spi.R2dbcException;
 import io.reactivelock.LockBackendException;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.Resources;
 import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.sql.internal.pools.SqlFirewall;
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +69,22 @@ public enum SqlSchema {
         return script.formatted(database.id());
     }
 
+    /** Returns the schema's main table, which is also the name of its script. */
+    String table() {
+        return this == LOCKS ? "reactive_lock" : "fencing_guard";
+    }
+
+    /** Reads the scripts that create the whole schema, in their order. */
+    List<String> readScripts(SqlDatabase database) {
+        List<String> suffixes = this == LOCKS && database == SqlDatabase.MYSQL
+                ? List.of(".sql", "_permits.sql", "_notes.sql", "_revoke.sql")
+                : List.of(".sql");
+        return suffixes.stream()
+                .map(suffix -> script(database).replace(".sql", suffix))
+                .map(name -> Resources.text(SqlSchema.class.getClassLoader().getResourceAsStream(name), name))
+                .toList();
+    }
+
     private String artifact(SqlDatabase database) {
         return artifact.formatted(database.id()) + (this == GUARD && database == SqlDatabase.MYSQL ? "-sql" : "");
     }
@@ -101,8 +119,20 @@ public enum SqlSchema {
     /** Returns whether a check of the guard's schema has found a fault that does not pass by itself. */
     public static boolean failsEveryWrite(Throwable failure) {
         return GUARD.isMissing(failure)
+                || failure instanceof StartupException
+                || FailureReason.SEVERAL_GUARDS.isOf(failure)
                 || FailureReason.ENFORCED_TRIGGERS_BROKEN.isOf(failure)
-                || (FailureReason.SCHEMA_NOT_CREATED.isOf(failure) && FORBIDDEN.contains(code(failure)));
+                || (FailureReason.SCHEMA_NOT_CREATED.isOf(failure) && isForbidden(failure));
+    }
+
+    /** Returns whether the user lacks a privilege. */
+    static boolean isForbidden(Throwable failure) {
+        return FORBIDDEN.contains(code(failure));
+    }
+
+    /** Returns whether MySQL has denied access to an object, which it does before it looks whether that exists. */
+    public static boolean mayHideMissingObject(Throwable failure) {
+        return isFromMySql(failure) && isForbidden(failure);
     }
 
     /** Logs a failed check instead of failing startup, because the database may recover a moment later. */
@@ -140,7 +170,10 @@ public enum SqlSchema {
                             + " owner.",
                     failure);
         }
-        if (FailureReason.SCHEMA_NOT_CREATED.isOf(failure) && FORBIDDEN.contains(code(failure))) {
+        if (FailureReason.SEVERAL_GUARDS.isOf(failure)) {
+            return new FailureAnalysis(failure.getMessage() + ".", "Keep one guard for all tenants.", failure);
+        }
+        if (FailureReason.SCHEMA_NOT_CREATED.isOf(failure) && isForbidden(failure)) {
             return new FailureAnalysis(
                     "The schema of " + owner + " is missing or outdated, and the application's database user may not"
                             + " create it: " + failure.getMessage() + ".",

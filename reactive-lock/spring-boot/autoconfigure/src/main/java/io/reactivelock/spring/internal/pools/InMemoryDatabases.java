@@ -22,7 +22,7 @@ public final class InMemoryDatabases {
         }
         try (Connection connection = source.getConnection()) {
             return isBehind(connection);
-        } catch (SQLException | IllegalStateException unreachable) { // a router may have no default target
+        } catch (SQLException | RuntimeException unreachable) { // a router may have no default target
             return false;
         }
     }
