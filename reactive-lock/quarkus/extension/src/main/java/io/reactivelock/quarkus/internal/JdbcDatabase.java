@@ -88,7 +88,8 @@ class JdbcDatabase implements GuardedDatabase {
         settings.requireAppliedTo(JdbcFencingGuard.class, guard.options());
         return Optional.of(new GuardSchema(
                 offload(guard::verifySchema),
-                offload(guard::createSchema),
+                Publications.requireNone(poolOf(guard), "fencing_guard", settings)
+                        .then(offload(guard::createSchema)),
                 (table, resource) -> offload(() -> guard.enforce(table, resource))));
     }
 

@@ -47,10 +47,12 @@ class LockBeans {
             return settings.keyPrefix.isEmpty() ? redis : redis.keyPrefix(settings.keyPrefix);
         }
         schemas.forEach(LibrarySchema::activate);
-        JdbcLockBackend jdbc =
-                JdbcLockBackend.create(defaultBean(pools, "reactive-lock.store=jdbc needs a default JDBC datasource"));
+        DataSource pool = defaultBean(pools, "reactive-lock.store=jdbc needs a default JDBC datasource");
+        JdbcLockBackend jdbc = JdbcLockBackend.create(pool);
+        Mono<Void> create =
+                Publications.requireNone(pool, "reactive_lock", settings).then(jdbc.createSchema());
         schema = Mono.defer(() -> StartupChecks.probeLockSchema(jdbc))
-                .onErrorResume(LockBeans::isPermanent, missing -> createSchema(jdbc, settings, missing))
+                .onErrorResume(LockBeans::isPermanent, missing -> createSchema(create, settings, missing))
                 .then(settings.initializesSchema ? upgradePermits(jdbc) : Mono.empty());
         return jdbc;
     }
@@ -60,8 +62,8 @@ class LockBeans {
         return Mono.defer(() -> schema);
     }
 
-    private static Mono<Void> createSchema(JdbcLockBackend jdbc, Settings settings, Throwable missing) {
-        return (settings.initializesSchema ? jdbc.createSchema() : Mono.<Void>error(missing))
+    private static Mono<Void> createSchema(Mono<Void> create, Settings settings, Throwable missing) {
+        return (settings.initializesSchema ? create : Mono.<Void>error(missing))
                 .onErrorMap(
                         LockBeans::isPermanent,
                         e -> new IllegalStateException(

@@ -32,6 +32,7 @@ final class Settings {
 
     final boolean storesLocksInDatabase;
     final boolean initializesSchema;
+    final boolean isSchemaRequested;
     final boolean bypassesCache;
     final List<String> excludedPools;
     final String redisUrl;
@@ -56,6 +57,7 @@ final class Settings {
         }
         storesLocksInDatabase = choice("store", "jdbc", "redis").orElse(false);
         initializesSchema = choice("initialize-schema", "always", "never").orElse(true);
+        isSchemaRequested = choice("initialize-schema", "always", "never").orElse(false);
         excludedPools = Stream.of(read("fencing.exclude").split(",", -1))
                 .map(String::strip)
                 .map(name -> name.equals("default") ? Datasource.DEFAULT : name)
