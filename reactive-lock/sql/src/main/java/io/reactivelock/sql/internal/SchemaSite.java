@@ -26,8 +26,8 @@ public record SchemaSite(
         boolean isMySql, String database, String searchPath, String user, boolean isEmpty, String publications) {
 
     /**
-     * An extension's tables do not count for Flyway either. A publication of a schema is found through pg_depend, because
-     * its catalogue is missing before PostgreSQL 15. Debezium, which has its own publication, needs no target tables.
+     * An extension's tables do not count for Flyway either. A publication of a schema is found through pg_depend,
+     * because its catalogue is missing before PostgreSQL 15. Debezium has its own publication, and needs no tables.
      */
     private static final String POSTGRES = """
             WITH home AS (SELECT oid AS id FROM pg_catalog.pg_namespace WHERE nspname = pg_catalog.current_schema())
@@ -113,8 +113,8 @@ public record SchemaSite(
         return publications.isEmpty()
                 ? Optional.empty()
                 : Optional.of(("The publication %s would include the new tables of %s.sql, and a subscriber that lacks"
-                                + " them would stop receiving all changes. Run that script on each subscriber first, and"
-                                + " then set reactive-lock.initialize-schema=always")
+                                + " them would stop receiving all changes. Run that script on each subscriber first,"
+                                + " and then set reactive-lock.initialize-schema=always")
                         .formatted(publications, table));
     }
 }

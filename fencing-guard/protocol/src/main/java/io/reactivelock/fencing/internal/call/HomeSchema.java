@@ -98,8 +98,8 @@ record HomeSchema<C>(ConnectionTemplate<MonitoredSession<C>> freshConnections, D
         }
         Loggers.getLogger(HomeSchema.class)
                 .warn(
-                        "The fencing guard is in the schema {}, but new connections start in {}. Unless the pool selects"
-                                + " the former at each checkout, move the guard, as docs/upgrading.md describes",
+                        "The fencing guard is in the schema {}, but new connections start in {}. Unless the pool"
+                                + " selects the former at each checkout, move it, as docs/upgrading.md describes",
                         used.guard(),
                         home.current());
         return select(fresh, used.guard());

@@ -15,8 +15,8 @@
  * </ol>
  *
  * <p>{@code Dialect} has what these steps need to know about a database, such as its error codes. {@code SchemaLocator}
- * finds the guard's tables for a session that has changed its schema, and {@code HomeSchema} keeps the setup out of such
- * a session's schema.
+ * finds the guard's tables for a session that has changed its schema, and {@code HomeSchema} keeps the setup out of
+ * such a session's schema.
  */
 @NullMarked
 package io.reactivelock.fencing.internal.call;

@@ -20,7 +20,8 @@ import reactor.util.Loggers;
 /**
  * Creates the schema of the auto-configured SQL lock store if it is missing or outdated: at startup if the application
  * uses locks, and whenever an acquire misses it. The latter covers a database that was unreachable at startup, one
- * that has awaited its first migration, an acquire during bean creation, and a test that cleans its database. Thread-safe.
+ * that has awaited its first migration, an acquire during bean creation, and a test that cleans its database.
+ * Thread-safe.
  */
 final class LockSchema implements SmartInitializingSingleton {
     private static final Logger LOG = Loggers.getLogger(LockSchema.class);
