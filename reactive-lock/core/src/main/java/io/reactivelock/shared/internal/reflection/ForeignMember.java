@@ -88,11 +88,16 @@ public final class ForeignMember {
     /** Uses a static member or a constructor of the class that is {@linkplain ForeignType#visibleFrom visible}. */
     public @Nullable Object callFrom(Class<?> neighbour, @Nullable Object... arguments)
             throws ReflectiveOperationException {
+        return use(findFrom(neighbour), null, arguments);
+    }
+
+    /** Returns the member of the class that is {@linkplain ForeignType#visibleFrom visible}. */
+    public AccessibleObject findFrom(Class<?> neighbour) throws ReflectiveOperationException {
         List<Class<?>> owners = type.visibleFrom(neighbour);
         if (owners.isEmpty()) {
             throw new ClassNotFoundException(type.toString());
         }
-        return use(in(owners.get(0)), null, arguments);
+        return in(owners.get(0));
     }
 
     public void set(Object receiver, Object value) throws ReflectiveOperationException {
