@@ -1,20 +1,44 @@
 package io.reactivelock.fencing.internal.hibernate;
 
+import static io.reactivelock.shared.internal.reflection.ForeignMember.method;
+
 import io.reactivelock.shared.internal.framework.AnnotatedLocks;
+import io.reactivelock.shared.internal.reflection.ForeignMember;
+import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.hibernate.CacheMode;
 import org.hibernate.engine.spi.SessionFactoryImplementor;
 import org.hibernate.persister.entity.EntityPersister;
-import org.hibernate.query.named.NamedQueryMemento;
 
 /** Finds the data of a persistence unit of which Hibernate's caches can hold an outdated copy. */
 public final class CacheInspector {
+    // Hibernate 8 has moved the types of named queries, and lists them with another method.
+    private static final ForeignType REPOSITORY = type(
+            "org.hibernate.query.named.NamedObjectRepository", "org.hibernate.query.named.spi.NamedObjectRepository");
+    private static final ForeignType QUERY =
+            type("org.hibernate.query.named.NamedQueryMemento", "org.hibernate.query.named.spi.NamedSelectionMemento");
+    private static final ForeignMember GET_REPOSITORY =
+            method(type("org.hibernate.query.spi.QueryEngine"), "getNamedObjectRepository");
+    private static final ForeignMember VISIT_HQL =
+            method(REPOSITORY, "visitSqmQueryMementos", Consumer.class.getName());
+    private static final ForeignMember VISIT_SQL =
+            method(REPOSITORY, "visitNativeQueryMementos", Consumer.class.getName());
+    private static final ForeignMember VISIT_ALL = method(REPOSITORY, "forEachNamedQuery", BiConsumer.class.getName());
+    private static final ForeignMember NAME = method(QUERY, "getRegistrationName");
+    private static final ForeignMember CACHE_MODE = method(QUERY, "getCacheMode");
+    private static final ForeignMember CACHEABLE = method(QUERY, "getCacheable");
+
     private CacheInspector() {}
+
+    private static ForeignType type(String... names) {
+        return new ForeignType(member -> member.setAccessible(true), names);
+    }
 
     /** Throws {@link IllegalStateException} if a read would use the caches even if its session bypasses them. */
     public static void requireBypassable(SessionFactoryImplementor unit) {
@@ -53,15 +77,33 @@ public final class CacheInspector {
                 .isEmpty();
         boolean cachesQueries = unit.getSessionFactoryOptions().isQueryCacheEnabled();
         Set<String> names = new TreeSet<>();
-        Consumer<NamedQueryMemento<?>> inspect = query -> {
-            CacheMode own = query.getCacheMode();
-            boolean isCached = cachesQueries && Boolean.TRUE.equals(query.getCacheable());
-            if (own != null && own.isGetEnabled() && (cachesEntities || isCached)) {
-                names.add(query.getRegistrationName());
+        try {
+            for (Object query : cachesEntities || cachesQueries ? namedQueries(unit) : List.of()) {
+                boolean isCached = cachesQueries && Boolean.TRUE.equals(CACHEABLE.of(query));
+                if (CACHE_MODE.of(query) instanceof CacheMode own
+                        && own.isGetEnabled()
+                        && (cachesEntities || isCached)) {
+                    names.add(String.valueOf(NAME.of(query)));
+                }
             }
-        };
-        unit.getQueryEngine().getNamedObjectRepository().visitSqmQueryMementos(inspect::accept);
-        unit.getQueryEngine().getNamedObjectRepository().visitNativeQueryMementos(inspect::accept);
+        } catch (ReflectiveOperationException e) {
+            throw new IllegalStateException(
+                    "Locks cannot check the cache modes of named queries in this version of"
+                            + " Hibernate. Use a supported version of Hibernate ORM",
+                    e);
+        }
         return names;
+    }
+
+    private static List<Object> namedQueries(SessionFactoryImplementor unit) throws ReflectiveOperationException {
+        Object repository = GET_REPOSITORY.of(unit.getQueryEngine());
+        List<Object> queries = new ArrayList<>();
+        try {
+            VISIT_ALL.call(repository, (BiConsumer<String, Object>) (_, query) -> queries.add(query));
+        } catch (ReflectiveOperationException beforeHibernate8) {
+            VISIT_HQL.call(repository, (Consumer<Object>) queries::add);
+            VISIT_SQL.call(repository, (Consumer<Object>) queries::add);
+        }
+        return queries;
     }
 }
