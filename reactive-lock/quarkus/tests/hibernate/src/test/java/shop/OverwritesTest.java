@@ -20,6 +20,8 @@ import jakarta.persistence.OptimisticLockException;
 import jakarta.transaction.Transactional;
 import java.util.concurrent.CompletableFuture;
 import org.hibernate.Session;
+import org.hibernate.StatelessSession;
+import org.hibernate.engine.spi.SessionImplementor;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -58,6 +60,9 @@ class OverwritesTest {
 
     @Inject
     Session session;
+
+    @Inject
+    StatelessSession stateless;
 
     @Test
     void onlyAnOutdatedEntityFromBeforeTheLockFails() {
@@ -122,6 +127,35 @@ class OverwritesTest {
                 .join();
 
         assertThat(early.sold).isZero();
+    }
+
+    @Test
+    void aStatelessSessionCannotSaveAnOutdatedEntity() {
+        Crate early = new Crate();
+        early.id = 4;
+        QuarkusTransaction.requiringNew().run(() -> stateless.insert(early));
+        early.sold++;
+        store.locked(() -> stateless.update(early));
+        sellElsewhere(4);
+
+        assertThatThrownBy(() -> store.locked(() -> stateless.update(early)))
+                .isInstanceOf(OptimisticLockException.class);
+        assertThat(QuarkusTransaction.requiringNew().call(() -> session.find(Crate.class, 4).sold))
+                .isEqualTo(2);
+    }
+
+    @Test
+    @ActivateRequestContext
+    void aRefreshLeavesTheRequestsSessionWithoutAConnection() {
+        Crate early = insertAndRead(5);
+        SessionImplementor own = session.unwrap(SessionImplementor.class);
+        sellElsewhere(5);
+
+        store.locked(() -> {
+            assertThat(early.sold).isOne();
+            assertThat(own.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected())
+                    .isFalse();
+        });
     }
 
     private Crate insertAndRead(int id) {

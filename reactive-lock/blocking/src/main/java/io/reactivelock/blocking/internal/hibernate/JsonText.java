@@ -26,11 +26,14 @@ final class JsonText {
         tokens = TOKEN.matcher(text);
     }
 
+    static boolean mayBeDocument(String text) {
+        return DOCUMENT.matcher(text).lookingAt();
+    }
+
     /** Returns false unless both texts are JSON objects or arrays. */
     static boolean isSame(String one, String other) {
         try {
-            return DOCUMENT.matcher(one).lookingAt()
-                    && new JsonText(one).parse().equals(new JsonText(other).parse());
+            return mayBeDocument(one) && new JsonText(one).parse().equals(new JsonText(other).parse());
         } catch (IllegalArgumentException | ArithmeticException notJson) {
             return false;
         }

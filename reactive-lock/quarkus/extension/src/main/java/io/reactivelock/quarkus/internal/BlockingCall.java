@@ -26,7 +26,7 @@ record BlockingCall(
         implements LockedCalls.Call {
     /** Runs between the last lock and the method. Only an application with Hibernate ORM has such a bean. */
     interface Preparation {
-        void onLocksAcquired();
+        void onLocksAcquired(Object arguments);
     }
 
     static BlockingCall of(
@@ -60,7 +60,7 @@ record BlockingCall(
         }
         BlockingJob.Attempt<Exception> attempt = trigger -> client.tryWithLock(
                         trigger.limit(locks.request(0)),
-                        lease -> BlockingJob.runIfClaimed(job, trigger.claim(lease), () -> proceed(body)))
+                        lease -> BlockingJob.runIfClaimed(job, trigger.claim(lease), () -> proceed(locks, body)))
                 .orElse(Result.of(Result.Status.LOCK_HELD));
         BlockingJob<Exception> call = new BlockingJob<>(job, attempt, BlockingJob.Rescheduler.NONE);
         return call.start().value();
@@ -70,15 +70,15 @@ record BlockingCall(
         return client.withLock(locks.request(index), lease -> {
             JointRelease releases = BlockingCalls.withInnermostLease(outer);
             try {
-                return locks.isLast(index) ? proceed(body) : lock(locks, index + 1, releases, body);
+                return locks.isLast(index) ? proceed(locks, body) : lock(locks, index + 1, releases, body);
             } finally {
                 releases.start();
             }
         });
     }
 
-    private Optional<Object> proceed(Callable<?> body) throws Exception {
-        preparation.onLocksAcquired();
+    private Optional<Object> proceed(CallLocks locks, Callable<?> body) throws Exception {
+        preparation.onLocksAcquired(locks.arguments());
         return Optional.ofNullable(body.call());
     }
 }

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import reactor.core.scheduler.Schedulers;
 
-/** The locks of one call, which share one wait time. */
-record CallLocks(List<LockRequest> requests, long startNanos) {
-    CallLocks(List<LockRequest> requests) {
-        this(requests, now());
+/** The locks of one call, which share one wait time, and its arguments. */
+record CallLocks(List<LockRequest> requests, List<?> arguments, long startNanos) {
+    CallLocks(List<LockRequest> requests, List<?> arguments) {
+        this(requests, arguments, now());
     }
 
     LockRequest request(int index) {

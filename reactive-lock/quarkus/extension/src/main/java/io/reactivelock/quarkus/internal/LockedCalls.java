@@ -78,7 +78,7 @@ class LockedCalls {
                         locks,
                         jta.isResolvable() ? jta.get() : null,
                         job,
-                        preparation.isResolvable() ? preparation.get() : () -> {});
+                        preparation.isResolvable() ? preparation.get() : _ -> {});
     }
 
     /** Finds the mistakes that depend on the runtime configuration, which the build does not know. */

@@ -10,6 +10,7 @@ import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,7 +82,7 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
             }
         }
         AnnotatedLocks.requireAnyLock(sorted.size(), names.get(0).text());
-        return new CallLocks(List.copyOf(sorted.values()));
+        return new CallLocks(List.copyOf(sorted.values()), Arrays.asList(arguments));
     }
 
     Optional<TxType> transactionType() {

@@ -2,7 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.quarkus.hibernate.orm.runtime.JPAConfig;
 import io.reactivelock.LockClient;
-import io.reactivelock.blocking.internal.hibernate.OverwriteCheck;
+import io.reactivelock.blocking.internal.hibernate.EntityChecks;
 import io.reactivelock.blocking.internal.hibernate.ReadingSessions;
 import io.reactivelock.fencing.internal.hibernate.CacheInspector;
 import jakarta.annotation.Priority;
@@ -32,7 +32,7 @@ class PersistenceUnits {
                 CacheInspector.requireBypassable(unit);
             }
             if (hasBlockingLocks && !isReactive(unit)) {
-                OverwriteCheck.register(unit, UnaryOperator.identity());
+                EntityChecks.of(unit, UnaryOperator.identity());
                 if (requests.isResolvable()) {
                     ReadingSessions.register(unit, requests.get()::open);
                 }

@@ -4,7 +4,7 @@ import io.quarkus.arc.Arc;
 import io.reactivelock.FencingToken;
 import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import io.reactivelock.blocking.internal.hibernate.SessionRefresh;
+import io.reactivelock.blocking.internal.hibernate.EntityChecks;
 import jakarta.annotation.Priority;
 import jakarta.enterprise.context.RequestScoped;
 import jakarta.inject.Inject;
@@ -13,20 +13,20 @@ import jakarta.interceptor.AroundInvoke;
 import jakarta.interceptor.Interceptor;
 import jakarta.interceptor.InterceptorBinding;
 import jakarta.interceptor.InvocationContext;
-import jakarta.persistence.OptimisticLockException;
 import jakarta.transaction.Status;
 import jakarta.transaction.TransactionSynchronizationRegistry;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 import org.hibernate.SharedSessionContract;
 import org.hibernate.engine.spi.SessionImplementor;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the sessions that serve a request's reads outside a transaction from returning outdated rows under a lock. Their
- * entities are refreshed once a locked method holds its locks, and otherwise at the first read under a new lease.
+ * entities are marked once a locked method holds its locks, and otherwise at the first read under a new lease.
  */
 @Singleton
 class RequestSessions implements BlockingCall.Preparation {
@@ -62,7 +62,7 @@ class RequestSessions implements BlockingCall.Preparation {
             SharedSessionContract session = (SharedSessionContract) lookup.proceed();
             State state = sessions.opened.stateOf(session);
             state.user = Thread.currentThread();
-            state.prepare(sessions.settings.bypassesCache);
+            state.prepare(sessions.settings.bypassesCache, null);
             return session;
         }
     }
@@ -100,7 +100,7 @@ class RequestSessions implements BlockingCall.Preparation {
             this.session = session;
         }
 
-        void prepare(boolean bypassesCache) {
+        void prepare(boolean bypassesCache, @Nullable Object arguments) {
             List<BoundLease> held = ThreadLeases.all();
             if (held.isEmpty()) {
                 if (restoreCaches != null) {
@@ -118,12 +118,10 @@ class RequestSessions implements BlockingCall.Preparation {
                 List<FencingToken> before = refreshedUnder;
                 refreshedUnder = tokens; // an entity's callback may use the session during the refresh
                 try {
-                    SessionRefresh.underLock(stateful, held.getLast().lease().name());
+                    EntityChecks.of(stateful.getFactory(), UnaryOperator.identity())
+                            .mark(stateful, held.getLast().lease().name(), arguments, false);
                 } catch (RuntimeException e) {
                     refreshedUnder = before;
-                    if (e instanceof OptimisticLockException) {
-                        stateful.clear(); // as in Spring, so that a retry loads the row again
-                    }
                     throw e;
                 }
             }
@@ -135,11 +133,11 @@ class RequestSessions implements BlockingCall.Preparation {
      * because parallel tasks can share a request.
      */
     @Override
-    public void onLocksAcquired() {
+    public void onLocksAcquired(Object arguments) {
         if (isInRequest() && transactions.getTransactionStatus() == Status.STATUS_NO_TRANSACTION) {
             opened.all().stream()
                     .filter(state -> state.user == Thread.currentThread())
-                    .forEach(state -> state.prepare(settings.bypassesCache));
+                    .forEach(state -> state.prepare(settings.bypassesCache, arguments));
         }
     }
 

@@ -67,9 +67,11 @@ class LockedMethodTest {
         long hour = TimeUnit.HOURS.toNanos(1);
         List<LockRequest> requests = requests("a", "b");
 
-        assertThat(new CallLocks(requests, System.nanoTime() - hour).request(1).waitTime())
+        assertThat(new CallLocks(requests, List.of(), System.nanoTime() - hour)
+                        .request(1)
+                        .waitTime())
                 .isLessThanOrEqualTo(Duration.ofHours(1));
-        assertThatThrownBy(() -> new CallLocks(requests, System.nanoTime() - 2 * hour).request(1))
+        assertThatThrownBy(() -> new CallLocks(requests, List.of(), System.nanoTime() - 2 * hour).request(1))
                 .isInstanceOf(LockTimeoutException.class);
     }
 

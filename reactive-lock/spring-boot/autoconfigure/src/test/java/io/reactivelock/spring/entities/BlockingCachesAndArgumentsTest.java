@@ -278,7 +278,7 @@ class BlockingCachesAndArgumentsTest {
 
     @BeforeAll
     void start() {
-        context = application(EntityFlowsTest.newSchema()).run();
+        context = application(EntityFlowsTest.newDatabase()).run();
         sql = context.getBean(JdbcTemplate.class);
         shelf = context.getBean(Shelf.class);
         standard = context.getBean(StandardShelf.class);

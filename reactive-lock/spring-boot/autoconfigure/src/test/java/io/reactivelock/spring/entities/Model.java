@@ -15,6 +15,7 @@ import jakarta.persistence.Id;
 import jakarta.persistence.Inheritance;
 import jakarta.persistence.InheritanceType;
 import jakarta.persistence.JoinColumn;
+import jakarta.persistence.Lob;
 import jakarta.persistence.ManyToOne;
 import jakarta.persistence.MapKeyColumn;
 import jakarta.persistence.OneToMany;
@@ -32,6 +33,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.hibernate.annotations.Any;
+import org.hibernate.annotations.AnyDiscriminatorValue;
+import org.hibernate.annotations.AnyKeyJavaClass;
 import org.hibernate.annotations.JdbcTypeCode;
 import org.hibernate.annotations.OnDelete;
 import org.hibernate.annotations.OnDeleteAction;
@@ -49,6 +53,10 @@ final class Model {
             Ticket.class,
             SeatTicket.class,
             Parcel.class,
+            Voucher.class,
+            Gift.class,
+            Wallet.class,
+            Permit.class,
             Total.class);
 
     private Model() {}
@@ -319,6 +327,83 @@ final class Model {
 
         @JdbcTypeCode(SqlTypes.JSON)
         String content = "{\"weight\":1,\"to\":\"Rome\"}";
+    }
+
+    /** Maps a view, which may select a tenant, so its row is never copied before the method. */
+    @Entity(name = "voucher")
+    static class Voucher {
+        @Id
+        String id = "";
+
+        int used;
+
+        public int use() {
+            return ++used;
+        }
+
+        public int used() {
+            return used;
+        }
+
+        @Override
+        public String toString() {
+            return describe("used", used);
+        }
+    }
+
+    @Entity(name = "gift")
+    static class Gift {
+        @Id
+        String id = "";
+
+        int opened;
+
+        @Lob
+        @Column(length = 1000)
+        @Nullable
+        String card;
+
+        @ManyToOne(fetch = FetchType.LAZY)
+        Voucher voucher = new Voucher();
+
+        @Any(fetch = FetchType.LAZY)
+        @AnyKeyJavaClass(String.class)
+        @AnyDiscriminatorValue(discriminator = "shelf", entity = Shelf.class)
+        @AnyDiscriminatorValue(discriminator = "account", entity = Account.class)
+        @Column(name = "kind")
+        @JoinColumn(name = "receiver")
+        @Nullable
+        Object receiver;
+
+        void open() {
+            opened++;
+        }
+
+        void setCard(String text) {
+            card = text;
+        }
+    }
+
+    /** On PostgreSQL, the schema of the tenant "acme" has a second table of this name. */
+    @Entity(name = "wallet")
+    static class Wallet {
+        @Id
+        String id = "";
+
+        int cents;
+
+        void deposit() {
+            cents++;
+        }
+    }
+
+    /** On PostgreSQL, its table has row security. */
+    @Entity(name = "permit")
+    static class Permit {
+        @Id
+        String id = "";
+
+        int uses;
     }
 
     /** The result of a native query. It has no table. */

@@ -4,17 +4,20 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.spring.entities.Model.Account;
+import io.reactivelock.spring.entities.Model.Gift;
 import io.reactivelock.spring.entities.Model.Parcel;
 import io.reactivelock.spring.entities.Model.Product;
 import io.reactivelock.spring.entities.Model.Review;
 import io.reactivelock.spring.entities.Model.Shelf;
 import io.reactivelock.spring.entities.Model.Ticket;
 import io.reactivelock.spring.entities.Model.Total;
+import io.reactivelock.spring.entities.Model.Voucher;
 import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.hibernate.Hibernate;
+import org.jspecify.annotations.Nullable;
 
 /** One row of each entity, all with the same ID and the same lock, and the steps of a flow on them. */
 final class Rows {
@@ -36,6 +39,7 @@ final class Rows {
                 "INSERT INTO shelf (id, weight) VALUES (?, 0)",
                 "INSERT INTO product (id, shelf_id, sold, width, height) SELECT id, id, 0, 0, 0 FROM shelf WHERE id = ?",
                 "INSERT INTO account (id, version, balance) VALUES (?, 0, 0)",
+                "INSERT INTO voucher (id, used) VALUES (?, 0)",
                 "INSERT INTO ticket (id, scans) VALUES (?, 0)",
                 "INSERT INTO seat_ticket (id, seat) VALUES (?, 0)");
     }
@@ -99,6 +103,27 @@ final class Rows {
 
     Ticket ticket() {
         return shop.entities.find(Ticket.class, id);
+    }
+
+    Voucher voucher() {
+        return shop.entities.find(Voucher.class, id);
+    }
+
+    /** Stores a gift with the voucher, whose receiver is the shelf. */
+    void givenGift() {
+        given(
+                "INSERT INTO gift (id, voucher_id, kind, receiver, opened)"
+                + " SELECT id, id, 'shelf', id, 0 FROM shelf WHERE id = ?");
+    }
+
+    Gift gift() {
+        return shop.entities.find(Gift.class, id);
+    }
+
+    /** Returns the result of a query outside the application, whose parameter is the ID. */
+    @Nullable
+    String value(String query) {
+        return shop.outside.queryForObject(query, String.class, id);
     }
 
     Total total() {
@@ -172,8 +197,8 @@ final class Rows {
     /** Describes the committed state of the rows. */
     String stored() {
         StringBuilder text = new StringBuilder();
-        shop.service.inTransaction(
-                () -> text.append(Objects.toString(product(), "gone") + " " + account() + " " + ticket()));
+        shop.service.inTransaction(() ->
+                text.append(Objects.toString(product(), "gone") + " " + account() + " " + ticket() + " " + voucher()));
         return text.toString().strip().replaceAll(" +", " ");
     }
 }

@@ -32,6 +32,9 @@ public final class SharedCacheCheck implements SmartInitializingSingleton {
             beans.getBeansOfType(AbstractEntityManagerFactoryBean.class, false, false)
                     .values()
                     .forEach(SharedCacheCheck::check);
+            if (HAS_HIBERNATE) {
+                HibernatePostProcessor.nativeUnits(beans).forEach(unit -> CacheInspector.requireBypassable(unit));
+            }
         }
     }
 
