@@ -19,7 +19,8 @@ record Digest(int length, int crc32, int crc32c) {
     static @Nullable Object of(@Nullable Object value) {
         return switch (value) {
             case String text when text.length() >= MIN_LENGTH -> ofText(text, text.length());
-            case byte[] bytes when bytes.length >= MIN_LENGTH ->
+            case byte[] bytes
+            when bytes.length >= MIN_LENGTH ->
                 new Checksums().add(bytes, bytes.length).digest(bytes.length);
             case null, default -> value;
         };
@@ -27,9 +28,10 @@ record Digest(int length, int crc32, int crc32c) {
 
     /** Optionally ignores the spaces that a column may have appended to a text. */
     boolean matches(@Nullable Object value, boolean mayBePadded) {
-        return mayBePadded && value instanceof String text && text.length() > length
-                ? text.substring(length).isBlank() && equals(ofText(text, length))
-                : equals(of(value));
+        if (mayBePadded && value instanceof String text && text.length() > length) {
+            return text.substring(length).isBlank() && equals(ofText(text, length));
+        }
+        return equals(of(value));
     }
 
     /** Works in chunks, because a copy of the whole text would cause further collections. */

@@ -133,12 +133,14 @@ public final class EntityChecks {
             }
         });
         listeners.prependListeners(EventType.FLUSH, event -> {
-            if (LoadWatch.entitiesOf(event.getSession()) instanceof EarlierEntities earlier) {
+            EarlierEntities earlier = LoadWatch.entitiesOf(event.getSession());
+            if (earlier != null) {
                 earlier.beforeFlush();
             }
         });
         listeners.prependListeners(EventType.AUTO_FLUSH, event -> {
-            if (LoadWatch.entitiesOf(event.getSession()) instanceof EarlierEntities earlier) {
+            EarlierEntities earlier = LoadWatch.entitiesOf(event.getSession());
+            if (earlier != null) {
                 earlier.beforeQuery(event.getQuerySpaces());
             }
         });
@@ -154,7 +156,8 @@ public final class EntityChecks {
     private record Loads(EntityChecks checks) implements LoadEventListener {
         @Override
         public void onLoad(LoadEvent event, LoadType kind) {
-            if (LoadWatch.entitiesOf(event.getSession()) instanceof EarlierEntities earlier) {
+            EarlierEntities earlier = LoadWatch.entitiesOf(event.getSession());
+            if (earlier != null) {
                 earlier.beforeLoad(event.getEntityClassName(), event.getEntityId());
             }
         }
@@ -163,10 +166,11 @@ public final class EntityChecks {
     /** Returns false, because it never vetoes a write silently. */
     private boolean beforeWrite(AbstractPreDatabaseOperationEvent event) {
         var session = sessionOf(event);
+        EarlierEntities earlier = LoadWatch.entitiesOf(session);
         if (!(session instanceof SessionImplementor)) {
             translating(() ->
                     overwrites.beforeStatelessWrite(session, event.getPersister(), event.getId(), event.getEntity()));
-        } else if (LoadWatch.entitiesOf(session) instanceof EarlierEntities earlier) {
+        } else if (earlier != null) {
             earlier.beforeWrite(event.getEntity());
         }
         return false;
@@ -175,9 +179,10 @@ public final class EntityChecks {
     /** Asks the collection for its session, because the event fails for a stateless one. */
     private static void beforeCollectionWrite(AbstractCollectionEvent event) {
         Object owner = event.getAffectedOwnerOrNull();
-        if (owner != null
-                && event.getCollection() instanceof AbstractPersistentCollection<?> own
-                && LoadWatch.entitiesOf(own.getSession()) instanceof EarlierEntities earlier) {
+        EarlierEntities earlier = event.getCollection() instanceof AbstractPersistentCollection<?> own
+                ? LoadWatch.entitiesOf(own.getSession())
+                : null;
+        if (owner != null && earlier != null) {
             earlier.beforeWrite(owner);
         }
     }

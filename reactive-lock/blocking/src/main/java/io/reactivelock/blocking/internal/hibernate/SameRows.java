@@ -82,7 +82,7 @@ final class SameRows {
             return entities;
         }
         PersistenceContext context = session.getPersistenceContextInternal();
-        Map<ModelPart, List<Object>> owners = new IdentityHashMap<>();
+        IdentityHashMap<ModelPart, List<Object>> owners = new IdentityHashMap<>();
         entities.forEach(
                 entity -> owners.computeIfAbsent(context.getEntry(entity).getPersister(), _ -> new ArrayList<>())
                         .add(entity));
@@ -134,7 +134,7 @@ final class SameRows {
                 }
             }
         }
-        return found;
+        return List.copyOf(found);
     }
 
     /** Returns null for a database that may have other ways to select a tenant. */

@@ -111,8 +111,7 @@ final class Rows {
 
     /** Stores a gift with the voucher, whose receiver is the shelf. */
     void givenGift() {
-        given(
-                "INSERT INTO gift (id, voucher_id, kind, receiver, opened)"
+        given("INSERT INTO gift (id, voucher_id, kind, receiver, opened)"
                 + " SELECT id, id, 'shelf', id, 0 FROM shelf WHERE id = ?");
     }
 
