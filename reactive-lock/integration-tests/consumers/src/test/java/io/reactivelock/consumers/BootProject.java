@@ -15,6 +15,13 @@ final class BootProject {
 
     static final List<String> VERSIONS = List.of(BOOT_3, BOOT_4);
 
+    /**
+     * Boot's beans that a starter replaces with an object of the same public type. The client translates the guard's
+     * refusals, a subclass of the interceptor lets a handler join the transaction of an idempotent request, and a
+     * subclass of Flyway restores the guard's schema after a clean.
+     */
+    static final List<String> WRAPPED_BEANS = List.of("r2dbcDatabaseClient", "transactionInterceptor", "flyway");
+
     private BootProject() {}
 
     /**

@@ -39,14 +39,6 @@ class GrownApplicationsTest {
     private static final String BOOT = "org.springframework.boot:spring-boot-starter-";
     private static final String OURS = "io.reactivelock:%s:" + System.getProperty("consumers.version");
 
-    /**
-     * The beans that the reactive starter replaces with an object of the same public type. The client translates the guard's
-     * refusals, and a subclass of the interceptor lets a handler join the transaction of an idempotent request.
-     */
-    private static final List<String> WRAPPED = List.of(
-            "fact bean r2dbcDatabaseClient org.springframework.r2dbc.core.DefaultDatabaseClient",
-            "fact bean transactionInterceptor org.springframework.transaction.interceptor.TransactionInterceptor");
-
     record Project(String boot, boolean isJdbc) {
         boolean isBoot3() {
             return boot.equals(BootProject.BOOT_3);
@@ -197,7 +189,10 @@ class GrownApplicationsTest {
                 .contains("fact health UP")
                 .anyMatch(fact -> fact.matches("fact meter (jdbc|r2dbc).*(active|acquired)"));
         List<String> with = facts(project, "alone");
-        assertThat(without).filteredOn(fact -> !with.contains(fact)).isSubsetOf(WRAPPED);
+        assertThat(without)
+                .filteredOn(fact -> !with.contains(fact))
+                .map(fact -> fact.replaceFirst("^fact bean (\\S+) .*", "$1"))
+                .isSubsetOf(BootProject.WRAPPED_BEANS);
     }
 
     private static List<String> facts(Project project, String kind) throws IOException, InterruptedException {

@@ -29,16 +29,21 @@ final class Program {
     private final Map<String, String> environment = new HashMap<>();
     private Duration patience = Duration.ofMinutes(2);
 
-    private Program(String project) throws IOException {
+    private Program(String project, Path classes) throws IOException {
         this.folder = UserProjects.folder(project);
-        this.classes = Files.createDirectories(folder.resolve("classes"));
+        this.classes = Files.createDirectories(classes);
         this.libraries = JavaProgram.split(UserProjects.classPath(project));
         this.classPath = classes + File.pathSeparator + UserProjects.classPath(project);
     }
 
     /** Returns a program in the project, after {@link UserProjects#resolve} has resolved its class path. */
     static Program of(String project) throws IOException {
-        return new Program(project);
+        return new Program(project, UserProjects.folder(project).resolve("classes"));
+    }
+
+    /** Returns this program's classes and resources on the libraries of another project. */
+    Program movedTo(String project) throws IOException {
+        return new Program(project, classes);
     }
 
     Program environment(Map<String, String> variables) {

@@ -1,0 +1,39 @@
+package transactionorder;
+
+import io.reactivelock.spring.Locked;
+import org.springframework.boot.autoconfigure.SpringBootApplication;
+import org.springframework.jdbc.core.simple.JdbcClient;
+import org.springframework.transaction.annotation.EnableTransactionManagement;
+import org.springframework.transaction.annotation.Transactional;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.bind.annotation.RestController;
+import shop.Scenario;
+import shop.Site;
+
+/** The application orders its transactions, so that its own aspects run inside them. */
+@SpringBootApplication
+@EnableTransactionManagement(order = 0)
+class TransactionOrder implements Scenario {
+    @Override
+    public void play(Site site) throws Exception {
+        site.database().execute("CREATE TABLE item AS SELECT 10 AS units");
+        site.start();
+        site.post("/sales", "200 9");
+    }
+}
+
+@RestController
+class Sales {
+    private final JdbcClient sql;
+
+    Sales(JdbcClient sql) {
+        this.sql = sql;
+    }
+
+    @PostMapping("/sales")
+    @Locked("item")
+    @Transactional
+    int sell() {
+        return sql.sql("UPDATE item SET units = units - 1 RETURNING units").query(int.class).single();
+    }
+}
