@@ -9,7 +9,7 @@ import shop.Site;
 class EntityFlows implements Scenario {
     @Override
     public void play(Site site) {
-        Shop shop = new Shop(site.database().url());
+        Shop shop = new Shop(site.database().url(), Shop.JpaUnit.class);
         site.started(shop.context);
         Stream.of(PropertyFlows.withOneUser(), AssociationFlows.lazy(), AssociationFlows.loaded())
                 .flatMap(Function.identity())
