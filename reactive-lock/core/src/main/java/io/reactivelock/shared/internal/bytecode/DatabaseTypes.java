@@ -15,10 +15,11 @@ import java.util.stream.Stream;
 public final class DatabaseTypes {
     private static final Pattern API = Pattern.compile(
             "javax?\\.sql\\.\\w*(Connection|DataSource|Driver|Statement|ResultSet|RowSet)|jakarta\\.(persistence|data)\\."
-                    + "|org\\.springframework\\.(jdbc|r2dbc|orm|data\\.(?!domain|geo|util|web))"
+                    + "|org\\.springframework\\.(jdbc|r2dbc|orm|data\\.(?!domain|geo|util|web|redis\\.cache))"
                     + "|org\\.(hibernate\\.(?!validator)|jooq|jdbi|mybatis|apache\\.ibatis|jetbrains\\.exposed)"
                     + "|io\\.(r2dbc|ebean|vertx\\..*sqlclient|quarkus\\..*panache)"
-                    + "|com\\.(querydsl|baomidou|mongodb)|software\\.amazon\\..*dynamodb");
+                    + "|com\\.(querydsl|baomidou|mongodb)|software\\.amazon\\..*dynamodb"
+                    + "|io\\.lettuce\\.|redis\\.clients\\.|org\\.redisson\\.(?!spring\\.cache)|com\\.azure\\.storage\\.");
 
     /** Matches the annotations of an entity's class or of its identifier. */
     private static final Pattern MAPPING = Pattern.compile("(jakarta\\.persistence|org\\.springframework\\.data"
@@ -32,12 +33,19 @@ public final class DatabaseTypes {
                 && supertypes(type).anyMatch(each -> API.matcher(each.getName()).lookingAt());
     }
 
-    /** Also finds the entities in a collection, an {@code Optional}, a publisher or a Kotlin continuation. */
-    static boolean returnsEntity(Class<?> bean, Method method) {
-        Stream<Type> resumed = Stream.of(method.getGenericParameterTypes())
-                .filter(parameter -> parameter.getTypeName().startsWith("kotlin.coroutines.Continuation<"));
-        return Stream.concat(Stream.of(method.getReturnType(), method.getGenericReturnType()), resumed)
-                .anyMatch(result -> containsEntity(result, bean));
+    /**
+     * Also finds the entities in a collection, an {@code Optional}, a publisher or a Kotlin continuation. A type that
+     * cannot be loaded counts as an entity.
+     */
+    public static boolean returnsEntity(Class<?> bean, Method method) {
+        try {
+            Stream<Type> resumed = Stream.of(method.getGenericParameterTypes())
+                    .filter(parameter -> parameter.getTypeName().startsWith("kotlin.coroutines.Continuation<"));
+            return Stream.concat(Stream.of(method.getReturnType(), method.getGenericReturnType()), resumed)
+                    .anyMatch(result -> containsEntity(result, bean));
+        } catch (TypeNotPresentException | LinkageError unloadable) {
+            return true;
+        }
     }
 
     private static boolean containsEntity(Type type, Class<?> bean) {

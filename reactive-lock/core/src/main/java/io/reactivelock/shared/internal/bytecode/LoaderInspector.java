@@ -41,9 +41,13 @@ import java.util.stream.Stream;
 public final class LoaderInspector {
     /** Matches the types whose values contain other code, and the annotations of fields that can load lazily. */
     private static final Pattern DEFERRED = Pattern.compile("(java\\.util\\.function|jvm\\.functions|lang\\.reflect)\\."
-            + "|(Supplier|Function|Callable|Callback|LoadingCache)<|EventPublisher"
+            + "|(Supplier|Function|Callable|Callback|LoadingCache)<|EventPublisher|lang\\.Runnable"
             + "|(Future|CompletionStage|Publisher|Mono|Flux|Flow|Uni|Multi|Stream)<"
             + "|jakarta\\.persistence\\.(\\w+To(One|Many)|ElementCollection)");
+
+    /** The interfaces through which a library calls an object that it was given. */
+    private static final Pattern FUNCTION = Pattern.compile(
+            "java\\.(util\\.function\\.|util\\.concurrent\\.Callable|lang\\.Runnable)|kotlin\\.jvm\\.functions\\.");
 
     /** A bean of such a type is no reason to suspect every call on that type. */
     private static final Pattern GENERAL = Pattern.compile("(java|kotlinx?|reactor|org\\.reactivestreams)\\.");
@@ -180,11 +184,21 @@ public final class LoaderInspector {
         }
 
         /** The delegate of a decorator need not be a bean. */
-        private static boolean hidesCode(Field field) {
+        private boolean hidesCode(Field field) {
             return isDeferred(field.getGenericType())
                     || DatabaseTypes.isApi(field.getType())
                     || DEFERRED.matcher(Arrays.toString(field.getAnnotations())).find()
-                    || (field.getType().isInterface() && field.getType().isAssignableFrom(field.getDeclaringClass()));
+                    || (field.getType().isInterface() && field.getType().isAssignableFrom(field.getDeclaringClass()))
+                    || isQueryingFunction(field.getType());
+        }
+
+        /** A function that is passed as a value is called by code that the search does not read. */
+        private boolean isQueryingFunction(Class<?> type) {
+            return supertypes(type)
+                    .filter(each -> isIn(FUNCTION, each))
+                    .flatMap(function -> Stream.of(function.getMethods()))
+                    .filter(method -> Modifier.isAbstract(method.getModifiers()))
+                    .anyMatch(method -> isQuery(type, ClassFiles.signature(method)));
         }
 
         /**

@@ -42,6 +42,14 @@ class LoaderInspectorTest {
                 Lambda lambda;
                 Unbound unbound;
                 carrier.Carrier carrier;
+                SqlFunction sqlFunction;
+                Job job;
+                Runnable runnable;
+                TokenFunction tokenFunction;
+                io.lettuce.core.RedisClient lettuce;
+                redis.clients.jedis.Jedis jedis;
+                org.redisson.api.RedissonClient redisson;
+                com.azure.storage.blob.BlobClient blob;
 
                 public Object field() { return pool; }
                 public Object helper() { return Sql.read(); }
@@ -50,6 +58,13 @@ class LoaderInspectorTest {
                 public Object task() {
                     return new FutureTask<>(new Callable<>() { public Object call() { return Sql.read(); } });
                 }
+                public Object functionBean() { return Optional.of("id").map(sqlFunction); }
+                public Object taskBean() { return new FutureTask<>(job); }
+                public Object runnableInAField() { return new FutureTask<>(runnable, "done"); }
+                public Object lettuce() { return lettuce; }
+                public Object jedis() { return jedis; }
+                public Object redisson() { return redisson; }
+                public Object azureStorage() { return blob; }
                 public Object beanOfAnInterface() { return finder.find(); }
                 public Object proxyWithADatabase() { return mapper.select(); }
                 public Object lambdaBean() { return lambda.get(); }
@@ -66,6 +81,7 @@ class LoaderInspectorTest {
 
                 public String nothing() { return null; }
                 public Object recursion(int depth) { return depth == 0 ? new Token("a") : recursion(depth - 1); }
+                public Object functionBeanWithoutADatabase() { return Optional.of("id").map(tokenFunction); }
                 public Object timestamp() throws SQLException { return new Timestamp(0).toString(); }
                 public Object exception() throws SQLException { throw new SQLTransientConnectionException(); }
                 public Object sealedType(Value value) { return value.text(); }
@@ -79,6 +95,10 @@ class LoaderInspectorTest {
             @jakarta.persistence.Entity class Item { @jakarta.persistence.OneToMany List<String> parts; }
             class Sql { static Object read() { return DriverManager.getDrivers(); } }
             class SqlFinder implements Finder { public Object find() { return Sql.read(); } }
+            class SqlFunction implements Function<String, Object> { public Object apply(String id) { return Sql.read(); } }
+            class TokenFunction implements UnaryOperator<String> { public String apply(String id) { return id; } }
+            class SqlJob implements Job { public Object call() { return Sql.read(); } }
+            interface Job extends Callable<Object> {}
             record Token(String text) implements Value {}
             sealed interface Value permits Token { String text(); }
             interface Finder { Object find(); }
@@ -104,6 +124,14 @@ class LoaderInspectorTest {
                 static Object query() { return java.sql.DriverManager.getDrivers(); }
             }
             """,
+            "io/lettuce/core/RedisClient",
+            "public class RedisClient {}",
+            "redis/clients/jedis/Jedis",
+            "public class Jedis {}",
+            "org/redisson/api/RedissonClient",
+            "public interface RedissonClient {}",
+            "com/azure/storage/blob/BlobClient",
+            "public class BlobClient {}",
             "absent/Option",
             "public class Option { public static Object get() { return null; } }",
             "jakarta/persistence/Entity",
@@ -126,7 +154,7 @@ class LoaderInspectorTest {
         }
         run("javac", javac.toArray(String[]::new));
         List<URL> jars = new ArrayList<>();
-        for (String root : List.of("shop", "carrier", "legacy", "jakarta")) {
+        for (String root : List.of("shop", "carrier", "legacy", "jakarta", "io", "redis", "org", "com")) {
             Path jar = folder.resolve(root + ".jar");
             run("jar", "-cf", jar.toString(), "-C", folder.toString(), root);
             jars.add(jar.toUri().toURL());
@@ -139,6 +167,7 @@ class LoaderInspectorTest {
         beans.put(type("shop.Shop"), true);
         beans.put(type("carrier.Carrier"), true);
         beans.put(type("shop.SqlFinder"), false);
+        beans.put(type("shop.SqlJob"), false);
         beans.put(lambda.get(null).getClass(), false);
         beans.put(proxyOf("shop.Mapper"), true);
         beans.put(proxyOf("shop.Remote"), false);
@@ -183,6 +212,12 @@ class LoaderInspectorTest {
                 "lambda",
                 "reference",
                 "task",
+                "functionBean",
+                "taskBean",
+                "lettuce",
+                "jedis",
+                "redisson",
+                "azureStorage",
                 "beanOfAnInterface",
                 "proxyWithADatabase",
                 "lazyAssociation",
@@ -195,7 +230,13 @@ class LoaderInspectorTest {
 
     @ParameterizedTest
     @ValueSource(
-            strings = {"lambdaBean", "interfaceWithoutABean", "functionInAField", "functionInAParameter", "missingClass"
+            strings = {
+                "lambdaBean",
+                "interfaceWithoutABean",
+                "functionInAField",
+                "runnableInAField",
+                "functionInAParameter",
+                "missingClass"
             })
     void countsCodeThatItCannotFollow(String method) throws ClassNotFoundException {
         assertThat(readsDatabase(application, method)).isTrue();
@@ -212,6 +253,7 @@ class LoaderInspectorTest {
             strings = {
                 "nothing",
                 "recursion",
+                "functionBeanWithoutADatabase",
                 "timestamp",
                 "exception",
                 "sealedType",
