@@ -10,6 +10,7 @@ import io.reactivelock.spring.Locked;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.function.ToIntFunction;
 import javax.cache.annotation.CacheResult;
@@ -31,11 +32,13 @@ import org.mybatis.spring.SqlSessionTemplate;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
 import org.springframework.boot.builder.SpringApplicationBuilder;
+import org.springframework.cache.Cache;
 import org.springframework.cache.CacheManager;
 import org.springframework.cache.annotation.CacheEvict;
 import org.springframework.cache.annotation.CachePut;
 import org.springframework.cache.annotation.Cacheable;
 import org.springframework.cache.annotation.EnableCaching;
+import org.springframework.cache.concurrent.ConcurrentMapCache;
 import org.springframework.cache.concurrent.ConcurrentMapCacheManager;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
@@ -95,6 +98,11 @@ class BlockingCachesAndArgumentsTest {
         @Cacheable(cacheNames = "synchronized", cacheManager = "second", sync = true)
         public int soldInSync(String sku) {
             return read(sku);
+        }
+
+        @Cacheable("sold")
+        public CompletableFuture<Integer> soldLater(String sku) {
+            return CompletableFuture.completedFuture(read(sku));
         }
 
         @Cacheable("constant")
@@ -253,10 +261,23 @@ class BlockingCachesAndArgumentsTest {
             return new SqlSessionTemplate(myBatis(pool).getObject());
         }
 
+        /** Like a Redis cache, these caches answer with a future. It stays pending for a key that they have. */
         @Bean
         @Primary
         CacheManager first() {
-            return new ConcurrentMapCacheManager();
+            return new ConcurrentMapCacheManager() {
+                @Override
+                protected Cache createConcurrentMapCache(String name) {
+                    return new ConcurrentMapCache(name) {
+                        @Override
+                        public CompletableFuture<?> retrieve(Object key) {
+                            return get(key) == null
+                                    ? CompletableFuture.completedFuture(null)
+                                    : new CompletableFuture<>();
+                        }
+                    };
+                }
+            };
         }
 
         @Bean
@@ -322,6 +343,22 @@ class BlockingCachesAndArgumentsTest {
     @Test
     void aHolderMissesASynchronizedCacheOfAnotherManager() {
         assertOnlyFencedHoldersMiss(outdated(shelf::soldInSync));
+    }
+
+    @Test
+    void aPendingLookupLeavesTheMethodOnTheHoldersThread() {
+        IntSupplier read = outdated(shelf::sold);
+
+        assertThat(sales.locked(sku, () -> shelf.soldLater(sku).getNow(-1))).isOne();
+        assertThat(read.getAsInt()).isZero();
+    }
+
+    @Test
+    void aHolderStoresTheRealMissOfAFuture() {
+        sales.locked(sku, () -> shelf.soldLater(sku).getNow(-1));
+        sql.update("UPDATE item SET sold = 1 WHERE sku = ?", sku);
+
+        assertThat(shelf.sold(sku)).isZero();
     }
 
     @Test

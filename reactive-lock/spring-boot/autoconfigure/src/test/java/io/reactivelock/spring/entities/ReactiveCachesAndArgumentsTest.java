@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testservers.PostgresServer;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.aop.interceptor.ExposeInvocationInterceptor;
 import org.springframework.boot.WebApplicationType;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -125,6 +127,11 @@ class ReactiveCachesAndArgumentsTest {
         @Cacheable(cacheNames = "tenants", keyGenerator = "byTenant", sync = true)
         public Mono<String> ofTenantInSync(String sku) {
             return find(sku).map(Item::sku);
+        }
+
+        @Cacheable(cacheNames = "sold", keyGenerator = "byTenant", sync = true)
+        public Mono<String> ofCurrentTenant() {
+            return find(TENANT.orElse("none")).map(Item::sku);
         }
 
         /** Needs the invocation, as an aspect does. */
@@ -323,6 +330,34 @@ class ReactiveCachesAndArgumentsTest {
             assertThat((isLocked ? sales.locked(sku, read) : read).block(PATIENCE))
                     .isEqualTo(sku);
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aSynchronizedMissRunsTheMethodOnTheCallingThread(boolean isLocked) {
+        Mono<String> read = ScopedValue.where(TENANT, sku).call(shelf::ofCurrentTenant);
+
+        assertThat((isLocked ? sales.locked(sku, read) : read).block(PATIENCE)).isEqualTo(sku);
+    }
+
+    @Test
+    void aSynchronizedHitSurvivesAnEvictionBeforeItsSubscription() {
+        ScopedValue.where(TENANT, sku).call(shelf::ofCurrentTenant).block(PATIENCE);
+        Mono<String> read = ScopedValue.where(TENANT, sku).call(shelf::ofCurrentTenant);
+        shelf.evict(sku).blockLast(PATIENCE);
+
+        assertThat(read.block(PATIENCE)).isEqualTo(sku);
+    }
+
+    @Test
+    void aHolderIgnoresASynchronizedHitFromBeforeItsLock() {
+        Cache tenants =
+                Objects.requireNonNull(context.getBean(CacheManager.class).getCache("tenants"));
+        tenants.put(sku, "before");
+        Mono<String> read = ScopedValue.where(TENANT, sku).call(() -> shelf.ofTenantInSync(sku));
+        tenants.put(sku, "after");
+
+        assertThat(sales.locked(sku, read).block(PATIENCE)).isEqualTo("after");
     }
 
     @Test

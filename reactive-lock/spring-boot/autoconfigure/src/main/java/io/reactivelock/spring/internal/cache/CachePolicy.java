@@ -3,7 +3,7 @@ package io.reactivelock.spring.internal.cache;
 import io.reactivelock.spring.internal.cache.CacheInventory.Operation;
 import java.lang.reflect.Method;
 import java.util.Collection;
-import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.springframework.cache.Cache;
 
 /**
@@ -18,9 +18,9 @@ record CachePolicy(CacheInventory inventory, boolean bypasses) {
             return caches;
         }
         boolean isBypassed = bypasses && inventory.canBeOutdated(operation) && !holder.isOutermostCallOf(method);
-        AtomicBoolean hasEntry = new AtomicBoolean();
+        AtomicInteger hiddenEntries = new AtomicInteger();
         return caches.stream()
-                .map(cache -> new HolderCache(cache, holder, isBypassed, hasEntry))
+                .map(cache -> new HolderCache(cache, holder, isBypassed, hiddenEntries))
                 .toList();
     }
 }

@@ -7,7 +7,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.function.Function;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import org.aopalliance.intercept.MethodInvocation;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aop.framework.AopProxyUtils;
@@ -23,10 +24,11 @@ import org.springframework.cache.interceptor.CacheableOperation;
  */
 @SuppressWarnings("serial") // never serialised
 final class HolderCacheInterceptor extends CacheInterceptor {
-    private static final ScopedValue<Function<CacheOperation, CacheOperationContext>> CONTEXTS =
-            ScopedValue.newInstance();
+    private static final ScopedValue<Run> RUN = ScopedValue.newInstance();
 
     private final CachePolicy policy;
+
+    private record Run(ResolvedCall call, @Nullable Holder holder) {}
 
     /** Copies the settings of Spring's own interceptor. */
     HolderCacheInterceptor(CacheInterceptor original, BeanFactory beans, CachePolicy policy) {
@@ -69,24 +71,50 @@ final class HolderCacheInterceptor extends CacheInterceptor {
     @Override
     protected CacheOperationContext getOperationContext(
             CacheOperation operation, Method method, @Nullable Object[] args, Object target, Class<?> targetClass) {
-        return CONTEXTS.get().apply(operation);
+        Run run = RUN.get();
+        return Objects.requireNonNull(run.call().contexts.get(operation)).copyFor(run.holder());
+    }
+
+    /**
+     * A hit of the call stays a hit, because after an eviction the method would run on the subscriber's thread. Only a
+     * holder asks again, because the call may precede its lock.
+     */
+    @Override
+    @SuppressWarnings("unchecked") // the entry is a result of the same method
+    protected <T> CompletableFuture<T> doRetrieve(Cache cache, Object key, Supplier<CompletableFuture<T>> loader) {
+        Run run = RUN.get();
+        CompletableFuture<?> entry = run.call().entry;
+        if (entry == null || run.holder() != null) {
+            return super.doRetrieve(cache, key, loader);
+        }
+        return entry.thenCompose(hit -> hit == null
+                ? super.doRetrieve(cache, key, loader)
+                : CompletableFuture.completedFuture(
+                        (T) (hit instanceof Cache.ValueWrapper wrapper ? wrapper.get() : hit)));
     }
 
     final class ResolvedCall {
         private final Map<CacheOperation, ResolvedContext> contexts = new HashMap<>();
+        private volatile @Nullable CompletableFuture<?> entry;
 
         boolean isSynchronized() {
             return contexts.keySet().stream()
                     .anyMatch(each -> each instanceof CacheableOperation read && read.isSync());
         }
 
+        /** Asks the only cache of a synchronized method. Returns false if it is known to have no entry. */
+        boolean lookUp() {
+            ResolvedContext read = contexts.values().iterator().next();
+            if (read.readKey != null) {
+                entry = doRetrieve(read.getCaches().iterator().next(), read.readKey);
+            }
+            return entry != null;
+        }
+
         /** Without a holder, the caches behave as usual. */
         @Nullable
         Object run(@Nullable Holder holder, MethodInvocation call) throws Throwable {
-            return ScopedValue.where(
-                            CONTEXTS,
-                            each -> Objects.requireNonNull(contexts.get(each)).copyFor(holder))
-                    .<@Nullable Object, Throwable>call(() -> invoke(call));
+            return ScopedValue.where(RUN, new Run(this, holder)).<@Nullable Object, Throwable>call(() -> invoke(call));
         }
     }
 
