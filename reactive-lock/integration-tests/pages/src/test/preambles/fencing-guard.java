@@ -2,7 +2,6 @@ import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.*;
 import io.reactivelock.fencing.*;
-import io.reactivelock.fencing.postgresql.*;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.tools.*;
 import java.util.List;

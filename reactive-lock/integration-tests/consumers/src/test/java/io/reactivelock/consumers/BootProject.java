@@ -10,7 +10,7 @@ final class BootProject {
     static final String BOOT_3 = "3.5.16";
     static final String BOOT_4 = "4.2.1";
 
-    /** The line before this build's. The examples of the pages also run on it. */
+    /** The line before this build's, on which the pages' examples also run. 4.1.4 lacks the R2DBC starter. */
     static final String PREVIOUS_BOOT = "4.1.2";
 
     static final List<String> VERSIONS = List.of(BOOT_3, BOOT_4);
