@@ -198,14 +198,17 @@ public final class CallRunner<C> {
      * @param stage {@code OPEN} if they only read, and otherwise {@code COMMIT}
      */
     public Mono<Void> setUp(String description, Stage stage, Function<MonitoredSession<?>, Mono<Void>> statements) {
-        return inAutoCommit(
+        Function<Boolean, Mono<HomeSchema.Doubt>> attempt = isResolved -> inAutoCommit(
                 description,
                 false,
                 null,
-                pooled -> home.run(pooled, description, statements),
+                pooled -> home.run(pooled, isResolved, description, statements),
                 e -> e instanceof NoConnectionException none
                         ? noConnection(description, none.getCause())
                         : dialect.translateGuardError(description, stage, e));
+        return attempt.apply(false)
+                .flatMap(doubt -> home.resolve(doubt, pool, this, description).then(attempt.apply(true)))
+                .then();
     }
 
     /** Like {@link #execute}, for procedures that reject a foreign transaction themselves. */

@@ -67,9 +67,11 @@ public interface Dialect {
      *
      * @param current selects the name of the schema in which the session creates tables, or an empty string
      * @param guards selects the name of each schema with a guard that the user may access
+     * @param mayCreate selects a row unless the session is known to be unable to create tables
      * @param select switches the session to the quoted schema that is appended
+     * @param quote encloses an identifier
      */
-    record SchemaSql(String current, String guards, String select) {}
+    record SchemaSql(String current, String guards, String mayCreate, String select, String quote) {}
 
     SchemaSql schemaSql();
 

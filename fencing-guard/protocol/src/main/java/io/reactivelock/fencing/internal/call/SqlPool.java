@@ -38,6 +38,11 @@ public interface SqlPool<C> extends ProbeSource<C> {
         return Mono.error(UnsupportedOperationException::new);
     }
 
+    /** Returns false if the pool is known to run no code of the application at a checkout. */
+    default boolean maySelectSchema() {
+        return true;
+    }
+
     /** Returns a session on a caller's connection. The protocol never closes it. */
     SqlSession<C> ofCaller(C connection);
 }

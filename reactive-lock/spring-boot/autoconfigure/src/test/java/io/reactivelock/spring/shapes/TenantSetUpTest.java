@@ -3,6 +3,9 @@ package io.reactivelock.spring.shapes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.Result;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.spring.shapes.TwoPools.Api;
 import io.reactivelock.testservers.MySqlServer;
@@ -17,8 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.datasource.DelegatingDataSource;
 import org.springframework.jdbc.datasource.DriverManagerDataSource;
+import reactor.core.publisher.Flux;
 
 /** The guard and the locks stay in one place, whichever tenant a pooled session or the startup thread was left with. */
 @Tag("full")
@@ -101,23 +106,94 @@ class TenantSetUpTest {
         shops.assertSellsFenced(api, site, "plain");
     }
 
-    @Test
-    void keepsTheOnlyGuardInTheSchemaThatAWrapperSelects() {
+    @ParameterizedTest
+    @EnumSource
+    void adoptsNoGuardFromASchemaThatIsLeftOver(Api api) {
         installGuardIn("tenant");
-        shops.jdbc.start(new DelegatingDataSource(shops.jdbc.pool(site)) {
-            @Override
-            public Connection getConnection() throws SQLException {
-                Connection connection = super.getConnection();
-                connection.setSchema("tenant");
-                return connection;
-            }
-        });
 
-        shops.locked(Api.JDBC, "a", Site.sale("public.plain", "a"));
+        assertThatThrownBy(() -> shops.startAfter(api, site, TO_TENANT)).hasStackTraceContaining(SEVERAL);
+        assertThat(site.hasGuard()).isFalse();
+    }
+
+    /** Starts on a pool that selects a search path at each checkout. */
+    private void startSelecting(Api api, Site login, String path, String property) {
+        String select = "SET search_path = " + path;
+        if (api == Api.JDBC) {
+            DataSource selecting = new DelegatingDataSource(shops.jdbc.pool(login)) {
+                @Override
+                public Connection getConnection() throws SQLException {
+                    Connection connection = super.getConnection();
+                    try (var statement = connection.createStatement()) {
+                        statement.execute(select);
+                    }
+                    return connection;
+                }
+            };
+            shops.jdbc.start(selecting, property);
+        } else {
+            ConnectionPool selecting = new ConnectionPool(ConnectionPoolConfiguration.builder(R2dbcShop.driver(login))
+                    .postAllocate(connection -> Flux.from(
+                                    connection.createStatement(select).execute())
+                            .flatMap(Result::getRowsUpdated)
+                            .then())
+                    .build());
+            shops.r2dbc.start(selecting, property, "spring.r2dbc.url=" + login.r2dbcUrl());
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void keepsTheGuardInTheSchemaThatThePoolSelects(Api api) {
+        installGuardIn("tenant");
+        installGuardIn("unrelated");
+        startSelecting(api, site, "tenant", "reactive-lock.enabled=true");
+
+        shops.locked(api, "a", Site.sale("public.plain", "a"));
 
         assertThat(site.number("SELECT count(*) FROM tenant.fencing_guard WHERE resource = 'item:a'"))
                 .isOne();
         assertThat(site.hasGuard()).isFalse();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void enforcesTheTableOnThePathThatThePoolSelects(Api api) {
+        installGuardIn("public");
+        site.execute("CREATE TABLE tenant.plain (LIKE plain INCLUDING ALL)");
+
+        startSelecting(api, site, "tenant, public", "reactive-lock.fencing.enforce.plain='item:' || sku");
+
+        assertThatThrownBy(() -> site.execute(Site.sale("tenant.plain", "a")))
+                .hasMessageContaining("did not pass the guard");
+        site.execute(Site.sale("public.plain", "a"));
+        assertThat(site.number("SELECT count(to_regclass('tenant.fencing_guard'))"))
+                .isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void createsTheGuardInTheSchemaThatThePoolSelectsIfItMayNotWhereConnectionsStart(Api api) {
+        site.execute(("CREATE USER %1$s PASSWORD 'secret'; REVOKE CREATE ON SCHEMA public FROM PUBLIC;"
+                        + " GRANT ALL ON SCHEMA tenant TO %1$s")
+                .formatted(site.name()));
+        Site login = new Site(site.host(), site.port(), site.name(), site.name(), "secret", false);
+
+        startSelecting(api, login, "tenant", "reactive-lock.store=memory");
+        shops.locked(api, "a", "CREATE TABLE sale (sku text)");
+
+        assertThat(site.number("SELECT count(*) FROM tenant.fencing_guard WHERE resource = 'item:a'"))
+                .isOne();
+    }
+
+    @Test
+    void adoptsNoGuardFromASchemaThatIsLeftOverBehindAWrapper() {
+        installGuardIn("tenant");
+        var pool = shops.jdbc.pool(site);
+        pool.setMaximumPoolSize(1);
+        new JdbcTemplate(pool).execute(TO_TENANT);
+
+        assertThatThrownBy(() -> shops.jdbc.start(new DelegatingDataSource(pool)))
+                .hasStackTraceContaining(SEVERAL);
     }
 
     @ParameterizedTest

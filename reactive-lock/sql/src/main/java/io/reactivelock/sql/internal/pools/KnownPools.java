@@ -126,6 +126,15 @@ public final class KnownPools {
     }
 
     /**
+     * Returns whether the data source is a supported pool itself, and neither a wrapper nor an application's subclass.
+     */
+    public static boolean isPlain(DataSource source) {
+        return ALL.stream()
+                .flatMap(kind -> kind.packagePrefixes().stream())
+                .anyMatch(source.getClass().getName()::startsWith);
+    }
+
+    /**
      * Returns whether the pool may close a handle because JTA has ended its transaction. HikariCP never does. It closes
      * the handle at a fatal error, and the physical connection a moment later, which rolls back.
      */
