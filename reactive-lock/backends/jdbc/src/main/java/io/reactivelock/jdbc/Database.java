@@ -24,15 +24,20 @@ enum Database {
     }
 
     /**
-     * Gives a session the search path or default database of another. A session that finds the lock table stays where
-     * it is, because its pool may select that schema at each checkout.
+     * A session that finds the lock table stays where it is, because its pool may select that schema at each checkout.
      */
+    boolean findsLocks(Connection session) throws SQLException {
+        String sql = this == POSTGRESQL
+                ? "SELECT pg_catalog.to_regclass('reactive_lock')"
+                : "SHOW TABLES LIKE 'reactive_lock'";
+        return query(session, sql) != null;
+    }
+
+    /** Gives a session the search path or default database of another. */
     void copySchema(Connection from, Connection to) throws SQLException {
         if (this == POSTGRESQL) {
-            if (query(to, "SELECT pg_catalog.to_regclass('reactive_lock')") == null) {
-                query(to, "SELECT pg_catalog.set_config('search_path', ?, false)", query(from, "SHOW search_path"));
-            }
-        } else if (query(to, "SHOW TABLES LIKE 'reactive_lock'") == null && from.getCatalog() != null) {
+            query(to, "SELECT pg_catalog.set_config('search_path', ?, false)", query(from, "SHOW search_path"));
+        } else if (from.getCatalog() != null) {
             to.setCatalog(from.getCatalog());
         }
     }

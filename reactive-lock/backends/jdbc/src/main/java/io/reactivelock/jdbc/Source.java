@@ -84,8 +84,13 @@ interface Source {
                 return;
             }
             try (Connection fresh = KnownPools.connectFresh(dataSource).orElse(null)) {
-                if (fresh != null) {
+                if (fresh != null && !database.findsLocks(connection)) {
                     database.copySchema(fresh, connection);
+                }
+            } catch (SQLException e) {
+                // A user that may open no further connection can still use an existing table, but creates none.
+                if (!database.findsLocks(connection)) {
+                    throw e;
                 }
             }
         }

@@ -176,6 +176,24 @@ abstract class PoolsContract {
     }
 
     @Test
+    void usesItsTablesIfItCannotConnectBesideTomcatsPool() throws SQLException {
+        HikariDataSource login = store.pool();
+        var pool = new org.apache.tomcat.jdbc.pool.DataSource();
+        pool.setUrl(login.getJdbcUrl());
+        pool.setUsername(login.getUsername());
+        pool.setPassword(login.getPassword());
+        try {
+            pool.getConnection().close(); // opens the pool's ten connections
+            // The server refuses each further connection, as at a connection limit.
+            pool.setUrl(login.getJdbcUrl().replaceFirst("(//[^/]+/)[^?]*", "$1unknown"));
+
+            handOverAndClose(store.backend(pool));
+        } finally {
+            pool.close(true);
+        }
+    }
+
+    @Test
     void logsInWithTheCredentialsThatHikariAsksFor() {
         HikariDataSource valid = store.pool();
         try (HikariDataSource rotating = new HikariDataSource() {
