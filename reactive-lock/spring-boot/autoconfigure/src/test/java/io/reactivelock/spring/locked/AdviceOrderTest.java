@@ -153,6 +153,25 @@ class AdviceOrderTest {
                 .run(context -> assertThat(context.getBean(Sales.class).sell()).isTrue());
     }
 
+    static class ShopWithReports extends Shop {
+        @Transactional
+        public void report() {}
+    }
+
+    @Test
+    void keepsItsOrderIfOnlyAMethodWithoutALockHasATransaction() {
+        LockedContexts.withLocks()
+                .withUserConfiguration(TransactionsFirst.class)
+                .withBean(ShopWithReports.class)
+                .withBean(
+                        Retries.class,
+                        () -> new Retries(2147482646),
+                        bean -> bean.setRole(BeanDefinition.ROLE_INFRASTRUCTURE))
+                .run(context -> assertThat(tokensOfTwoTries(context.getBean(Shop.class)))
+                        .hasSize(2)
+                        .doesNotHaveDuplicates());
+    }
+
     @Test
     void keepsItsOrderInABeanWithoutTransactions() {
         lazyShop(2147482646)
