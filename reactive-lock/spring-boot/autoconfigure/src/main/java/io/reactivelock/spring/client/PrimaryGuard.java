@@ -10,6 +10,7 @@ import io.reactivelock.spring.internal.databases.GuardSchema;
 import io.reactivelock.spring.internal.databases.SchemaInstaller;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import java.time.Duration;
+import java.util.function.Supplier;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
 import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
@@ -76,10 +77,22 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
 
     abstract Mono<Void> enforce(String table, String resource);
 
+    /** Returns whether {@link #whyUnavailable} has yet to connect, which it does not do on an event loop. */
+    boolean needsDetection() {
+        return false;
+    }
+
+    /** Defers a step that asks whether the guard applies, to another thread if the answer would block an event loop. */
+    private <T> Mono<T> detecting(Supplier<Mono<T>> step) {
+        return Mono.defer(() -> needsDetection() && Schedulers.isInNonBlockingThread()
+                ? Mono.defer(step).subscribeOn(Schedulers.boundedElastic())
+                : step.get());
+    }
+
     /** Emits the guard for a fenced call, or completes empty if the pool gets none. */
     final Mono<FencingGuard> whenSetUp() {
         Mono<FencingGuard> guard = Mono.defer(() -> lacksSchema ? Mono.empty() : guard());
-        return Mono.defer(() -> applies() ? setUp.run().then(guard) : Mono.empty());
+        return detecting(() -> applies() ? setUp.run().then(guard) : Mono.empty());
     }
 
     /** Like {@link #whenSetUp}, but installs no schema for an application that has not used fencing. */
@@ -88,7 +101,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
                 .thenReturn(true)
                 .onErrorReturn(FailureReason.SCHEMA_ABSENT::isOf, false)
                 .onErrorReturn(SqlSchema::failsEveryWrite, true);
-        return Mono.defer(() ->
+        return detecting(() ->
                 isUsed || !applies() ? whenSetUp() : hasSchema.flatMap(exists -> exists ? guard() : Mono.empty()));
     }
 
@@ -114,12 +127,12 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
 
     @Override
     public final void prepare() {
-        if (!applies() || isRetrying) {
+        if (isRetrying) {
             return;
         }
         if (Schedulers.isInNonBlockingThread()) { // a lazy bean can be created on an event loop
             retryInBackground();
-        } else {
+        } else if (applies()) {
             awaitSetUp();
         }
     }
@@ -140,7 +153,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
     /** Serves the code that injects a guard or a client, whose calls do not repeat the setup. */
     private void retryInBackground() {
         isRetrying = true;
-        retries.update(afterMigration(setUp.run())
+        retries.update(detecting(() -> applies() ? afterMigration(setUp.run()) : Mono.<Void>empty())
                 .retryWhen(Retry.backoff(Long.MAX_VALUE, FIRST_RETRY)
                         .maxBackoff(LONGEST_RETRY)
                         .filter(failure -> !isFatal(failure)))
@@ -249,7 +262,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
 
     @Override
     public final Mono<Void> repair() {
-        return Mono.defer(() -> isUsed && applies() ? setUp.repeat() : Mono.empty());
+        return detecting(() -> isUsed && applies() ? setUp.repeat() : Mono.empty());
     }
 
     @Override

@@ -9,8 +9,10 @@ import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.SqlSchema;
 import io.reactivelock.sql.internal.RetryingExecutor;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -32,6 +34,9 @@ import reactor.util.Loggers;
  * the startup thread, like Boot's own initializers.
  */
 final class StartUp {
+    /** Twice the time for which HikariCP and Tomcat's pool wait for a connection by default. */
+    static final Duration CONNECT_LIMIT = Duration.ofMinutes(1);
+
     private StartUp() {}
 
     /**
@@ -45,13 +50,16 @@ final class StartUp {
     /**
      * Calls a data source on a new thread, and waits for the result. A router then sees no tenant, as on the library's
      * own threads, although a startup task may have left one on the calling thread.
+     *
+     * @return empty after the limit, because the call may be waiting for the caller's singleton lock in Spring
      */
-    static <T> T withoutThreadLocals(Supplier<T> call) {
+    static <T> Optional<T> withoutThreadLocals(Duration limit, Supplier<T> call) {
         try {
             return CompletableFuture.supplyAsync(
-                            call,
+                            () -> Optional.of(call.get()),
                             task -> RetryingExecutor.newThread("reactive-lock-startup", task)
                                     .start())
+                    .completeOnTimeout(Optional.empty(), limit.toMillis(), TimeUnit.MILLISECONDS)
                     .join();
         } catch (CompletionException e) {
             throw e.getCause() instanceof RuntimeException failure ? failure : e;
