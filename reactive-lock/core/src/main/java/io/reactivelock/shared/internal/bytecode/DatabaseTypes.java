@@ -19,7 +19,8 @@ public final class DatabaseTypes {
                     + "|org\\.(hibernate\\.(?!validator)|jooq|jdbi|mybatis|apache\\.ibatis|jetbrains\\.exposed)"
                     + "|io\\.(r2dbc|ebean|vertx\\..*sqlclient|quarkus\\..*panache)"
                     + "|com\\.(querydsl|baomidou|mongodb)|software\\.amazon\\..*dynamodb"
-                    + "|io\\.lettuce\\.|redis\\.clients\\.|org\\.redisson\\.(?!spring\\.cache)|com\\.azure\\.storage\\.");
+                    + "|io\\.lettuce\\.|redis\\.clients\\.|org\\.redisson\\.(?!spring\\.cache)"
+                    + "|com\\.azure\\.storage\\.");
 
     /** Matches the annotations of an entity's class or of its identifier. */
     private static final Pattern MAPPING = Pattern.compile("(jakarta\\.persistence|org\\.springframework\\.data"

@@ -95,7 +95,9 @@ class LoaderInspectorTest {
             @jakarta.persistence.Entity class Item { @jakarta.persistence.OneToMany List<String> parts; }
             class Sql { static Object read() { return DriverManager.getDrivers(); } }
             class SqlFinder implements Finder { public Object find() { return Sql.read(); } }
-            class SqlFunction implements Function<String, Object> { public Object apply(String id) { return Sql.read(); } }
+            class SqlFunction implements Function<String, Object> {
+                public Object apply(String id) { return Sql.read(); }
+            }
             class TokenFunction implements UnaryOperator<String> { public String apply(String id) { return id; } }
             class SqlJob implements Job { public Object call() { return Sql.read(); } }
             interface Job extends Callable<Object> {}
