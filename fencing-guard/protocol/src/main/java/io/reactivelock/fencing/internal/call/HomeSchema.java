@@ -50,7 +50,7 @@ final class HomeSchema<C> {
         this.schemas = schemas;
     }
 
-    private sealed interface Choice {}
+    sealed interface Choice {}
 
     private record Use(MonitoredSession<?> session) implements Choice {}
 
