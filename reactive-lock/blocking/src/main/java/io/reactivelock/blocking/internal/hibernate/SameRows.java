@@ -1,6 +1,7 @@
 package io.reactivelock.blocking.internal.hibernate;
 
 import java.sql.Connection;
+import java.sql.DatabaseMetaData;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * exactly one table, without row security. An instance serves one lock, because a tenant can be added at any time.
  */
 final class SameRows {
-    /** The session's property with its JDBC URL, which is empty if it has had several. */
+    /** The session's property with the identity of its database, which is empty if it has had several. */
     private static final String DATABASE = "io.reactivelock.database";
 
     /** Skips the schemas that the user cannot reach, unless it can switch to another role. */
@@ -57,23 +58,33 @@ final class SameRows {
     static void remember(SessionImplementor session) {
         if (session.getJdbcCoordinator().getLogicalConnection().isPhysicallyConnected()
                 && session.getPersistenceContextInternal().getNumberOfManagedEntities() > 0) {
-            String url = session.doReturningWork(SameRows::url);
-            session.setProperty(DATABASE, isOnlyDatabase(session, url) ? url : "");
+            String database = session.doReturningWork(SameRows::identity);
+            session.setProperty(DATABASE, isOnlyDatabase(session, database) ? database : "");
         }
     }
 
-    private static String url(Connection connection) throws SQLException {
-        return String.valueOf(connection.getMetaData().getURL());
+    /**
+     * Tenants can share a URL, and have a user each. On MySQL, asking for the user costs a query, and only the catalog
+     * decides which table a name means.
+     */
+    private static String identity(Connection connection) throws SQLException {
+        DatabaseMetaData database = connection.getMetaData();
+        String tenant = switch (database.getDatabaseProductName()) {
+            case "PostgreSQL", "H2" -> database.getUserName();
+            case "MySQL", "MariaDB" -> connection.getCatalog();
+            default -> "";
+        };
+        return database.getURL() + " " + tenant;
     }
 
     /** A session that releases its connections itself may have used any database. */
-    private static boolean isOnlyDatabase(SessionImplementor session, String url) {
+    private static boolean isOnlyDatabase(SessionImplementor session, String database) {
         return session.getJdbcCoordinator()
                                 .getLogicalConnection()
                                 .getConnectionHandlingMode()
                                 .getReleaseMode()
                         == ConnectionReleaseMode.ON_CLOSE
-                && url.equals(session.getProperties().getOrDefault(DATABASE, url));
+                && database.equals(session.getProperties().getOrDefault(DATABASE, database));
     }
 
     /** Returns the entities for which the proof holds, also for their loaded collections. */
@@ -114,7 +125,7 @@ final class SameRows {
 
     private List<Table> lookUp(Connection connection, Set<String> mapped) throws SQLException {
         String catalog = catalogQuery(connection);
-        if (catalog == null || !isOnlyDatabase(session, url(connection))) {
+        if (catalog == null || !isOnlyDatabase(session, identity(connection))) {
             return List.of();
         }
         List<String> names = mapped.stream()

@@ -47,8 +47,8 @@ final class JoiningManagerPostProcessors {
         }
 
         @Override
-        public Object postProcessAfterInitialization(Object bean, String name) {
-            if (bean.getClass() != TransactionInterceptor.class || !name.equals("transactionInterceptor")) {
+        public Object postProcessAfterInitialization(Object bean, @Nullable String name) {
+            if (bean.getClass() != TransactionInterceptor.class || !"transactionInterceptor".equals(name)) {
                 return bean;
             }
             TransactionInterceptor original = (TransactionInterceptor) bean;

@@ -56,6 +56,7 @@ final class Model {
             Voucher.class,
             Gift.class,
             Wallet.class,
+            Invoice.class,
             Permit.class,
             Total.class);
 
@@ -392,9 +393,26 @@ final class Model {
 
         int cents;
 
+        @ElementCollection
+        @CollectionTable(name = "card", joinColumns = @JoinColumn(name = "id"))
+        Set<String> cards = new HashSet<>();
+
+        int countCards() {
+            return cards.size();
+        }
+
         void deposit() {
             cents++;
         }
+    }
+
+    /** On PostgreSQL, only the schema of the tenant "acme" has its table, which has row security. */
+    @Entity(name = "invoice")
+    static class Invoice {
+        @Id
+        String id = "";
+
+        int paid;
     }
 
     /** On PostgreSQL, its table has row security. */

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.UnaryOperator;
+import javax.sql.DataSource;
 import org.hibernate.SessionFactory;
 import org.hibernate.cfg.Configuration;
 import org.hibernate.engine.spi.SessionImplementor;
@@ -45,6 +46,29 @@ class SameRowsTest {
         assertThat(isCopiedEarly(url, HOLD, Map.of())).isFalse();
         assertThat(isCopiedEarly(url, HOLD, Map.of("hibernate.default_schema", "public")))
                 .isTrue();
+    }
+
+    @Test
+    void tenantsThatShareAUrlAndHaveAUserEach() {
+        String admin = EntityFlowsTest.newDatabase();
+        for (String user : List.of(name + "_1", name + "_2")) {
+            sql(admin).execute("""
+                    CREATE ROLE %1$s LOGIN PASSWORD 'secret'; CREATE SCHEMA AUTHORIZATION %1$s; SET ROLE %1$s;
+                    CREATE TABLE wallet %2$s; INSERT INTO wallet VALUES ('a', 0)""".formatted(user, COLUMNS));
+        }
+        sql(admin).execute("UPDATE " + name + "_2.wallet SET cents = 9000");
+        var router = new DriverManagerDataSource(admin.substring(0, admin.indexOf('?')), name + "_1", "secret");
+        try (SessionFactory unit = unit(router, HOLD, Map.of());
+                SessionImplementor session = (SessionImplementor) unit.openSession()) {
+            Wallet wallet = session.find(Wallet.class, "a");
+            EntityChecks.rememberDatabase(session);
+            session.getJdbcCoordinator().getLogicalConnection().manualDisconnect();
+            router.setUsername(name + "_2");
+
+            EntityChecks.of(session.getFactory(), UnaryOperator.identity()).mark(session, "a", List.of(), true);
+
+            assertThat(wallet.cents).isZero();
+        }
     }
 
     @ParameterizedTest
@@ -82,14 +106,18 @@ class SameRowsTest {
         sql(url).execute("INSERT INTO wallet VALUES ('a', 0)");
     }
 
-    private static boolean isCopiedEarly(String url, String connectionHandling, Map<String, String> settings) {
+    private static SessionFactory unit(DataSource source, String connectionHandling, Map<String, String> settings) {
         Configuration configuration = new Configuration()
                 .addAnnotatedClass(Wallet.class)
                 .setProperty("hibernate.cache.use_second_level_cache", "false")
                 .setProperty("hibernate.connection.handling_mode", connectionHandling);
         configuration.getProperties().putAll(settings);
-        configuration.getProperties().put("jakarta.persistence.nonJtaDataSource", new DriverManagerDataSource(url));
-        try (SessionFactory unit = configuration.buildSessionFactory();
+        configuration.getProperties().put("jakarta.persistence.nonJtaDataSource", source);
+        return configuration.buildSessionFactory();
+    }
+
+    private static boolean isCopiedEarly(String url, String connectionHandling, Map<String, String> settings) {
+        try (SessionFactory unit = unit(new DriverManagerDataSource(url), connectionHandling, settings);
                 SessionImplementor session = (SessionImplementor) unit.openSession()) {
             Wallet wallet = session.find(Wallet.class, "a");
             int before = wallet.cents;

@@ -4,16 +4,19 @@ import static io.reactivelock.spring.entities.Flow.refused;
 import static io.reactivelock.spring.entities.Flow.stores;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.spring.entities.Model.Invoice;
 import io.reactivelock.spring.entities.Model.Permit;
 import io.reactivelock.spring.entities.Model.Wallet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.stream.Stream;
+import org.springframework.transaction.interceptor.TransactionAspectSupport;
 
 /** Flows on PostgreSQL whose transactions select their tenant. The default schema has a row with the same ID. */
 final class TenantFlows {
     private static final String DEPOSIT = "UPDATE acme.wallet SET cents = cents + 1 WHERE id = ?";
+    private static final String CARD = "INSERT INTO card (id, cards) VALUES (?, 'a')";
 
     private TenantFlows() {}
 
@@ -58,6 +61,35 @@ final class TenantFlows {
                     r.rival(DEPOSIT);
                     inAcme(r, early::deposit);
                 }),
+                leaves(100, "the method clears the session of an entity with a loaded collection", (r, early) -> {
+                    r.given(CARD);
+                    early.countCards();
+                    inAcme(r, r.shop.entities::clear, early::countCards);
+                }),
+                refused("", "it fails if another holder has changed that collection", r -> {
+                    Wallet early = givenWallets(r, 9000);
+                    early.countCards();
+                    r.rival(CARD);
+                    inAcme(r, r.shop.entities::clear, early::countCards);
+                }),
+                leaves(
+                        100,
+                        "a transaction for no tenant records the failure of the tenant's",
+                        (r, early) -> r.shop.service.lockOnly(r.id, () -> {
+                            r.shop.service.inTransaction(() -> {
+                                selectAcme(r);
+                                early.countCards();
+                                TransactionAspectSupport.currentTransactionStatus()
+                                        .setRollbackOnly();
+                            });
+                            r.shop.service.inTransaction(r::product);
+                        })),
+                stores("", "the first transaction cannot see the argument's table", r -> readLater(r, givenInvoice(r))),
+                refused("", "the second one then finds that the argument is outdated", r -> {
+                    Invoice early = givenInvoice(r);
+                    r.rival("UPDATE acme.invoice SET paid = 1 WHERE id = ?");
+                    readLater(r, early);
+                }),
                 stores("", "a row under row security is copied only when the method loads it", r -> {
                     r.given("INSERT INTO permit (id, uses) VALUES (?, 0)");
                     Permit early = r.shop.entities.find(Permit.class, r.id);
@@ -91,8 +123,27 @@ final class TenantFlows {
         return loaded.getFirst();
     }
 
-    private static void inAcme(Rows r, Runnable work) {
-        r.locked(() -> selectAcme(r), work);
+    private static Invoice givenInvoice(Rows r) {
+        r.given("INSERT INTO acme.invoice (id, paid) VALUES (?, 0)");
+        r.shop.service.inTransaction(() -> {
+            selectAcme(r);
+            r.shop.entities.find(Invoice.class, r.id);
+        });
+        return r.shop.entities.find(Invoice.class, r.id);
+    }
+
+    private static void readLater(Rows r, Invoice early) {
+        r.shop.service.lockOnly(r.id, () -> {
+            r.shop.service.inTransaction(r::product);
+            r.shop.service.inTransaction(() -> {
+                selectAcme(r);
+                assertThat(early.paid).isZero();
+            });
+        });
+    }
+
+    private static void inAcme(Rows r, Runnable... steps) {
+        r.locked(() -> selectAcme(r), () -> Stream.of(steps).forEach(Runnable::run));
     }
 
     private static void selectAcme(Rows r) {

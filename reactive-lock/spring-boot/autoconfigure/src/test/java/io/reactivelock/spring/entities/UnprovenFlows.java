@@ -4,6 +4,7 @@ import static io.reactivelock.spring.entities.Flow.refused;
 import static io.reactivelock.spring.entities.Flow.stores;
 import static io.reactivelock.spring.entities.Rows.SALE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.blocking.HeldLock;
@@ -16,6 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.springframework.beans.factory.config.BeanPostProcessor;
+import org.springframework.beans.factory.support.AbstractBeanFactory;
+import org.springframework.boot.context.properties.ConfigurationPropertiesBindingPostProcessor;
+import org.springframework.dao.OptimisticLockingFailureException;
 
 /** Flows on the entity of a view, whose row is read only when the method loads or writes it. */
 final class UnprovenFlows {
@@ -47,6 +52,10 @@ final class UnprovenFlows {
                 stores("used:1", "the method updates its row with SQL, and only reads the entity", r -> {
                     Voucher early = r.voucher();
                     r.locked(() -> r.sql(USE), () -> assertThat(early.used()).isZero());
+                }),
+                stores("used:1", "a job without a bean name gets its proxy", r -> {
+                    ((Shop.Service) initializeWithoutName(r.shop, new Shop.Service()))
+                            .locked(r.id, () -> r.voucher().use());
                 }),
                 stores("sold:1", "a passed entity without a table does not fail the commit", r -> {
                     Total early = r.total();
@@ -114,6 +123,26 @@ final class UnprovenFlows {
                             r.shop.entities::clear,
                             () -> r.product().sell());
                 }),
+                refused("used:1", "the method reads an outdated argument, and commits in its second nested lock", r -> {
+                    Voucher early = r.voucher();
+                    r.rival(USE);
+                    r.shop.service.lockOnly(r.id, () -> {
+                        early.used();
+                        r.shop.service.lockOnly("first:" + r.id, () -> {});
+                        r.shop.service.locked(
+                                "second:" + r.id, () -> r.product().sell());
+                    });
+                }),
+                refused("used:1", "the method retries with an outdated argument after its conflict", r -> {
+                    Voucher early = r.voucher();
+                    r.rival(USE);
+                    Runnable attempt =
+                            () -> r.shop.service.inTransaction(() -> r.product().setSold(early.used() + 1));
+                    r.shop.service.lockOnly(r.id, () -> {
+                        assertThatThrownBy(attempt::run).isInstanceOf(OptimisticLockingFailureException.class);
+                        attempt.run();
+                    });
+                }),
                 refused("used:1", "the method writes an outdated entity from outside its arguments", r -> {
                     AMBIENT.set(r.voucher());
                     r.rival(USE);
@@ -130,6 +159,17 @@ final class UnprovenFlows {
                         r.shop.service.inTransaction(() -> r.product().setSold(early.used() + 1));
                     }
                 }));
+    }
+
+    /** Does what a job factory for Quartz does, but skips the post-processor of Boot that rejects a null name. */
+    private static Object initializeWithoutName(Shop shop, Object bean) {
+        Object result = bean;
+        for (BeanPostProcessor each : ((AbstractBeanFactory) shop.context.getBeanFactory()).getBeanPostProcessors()) {
+            if (!(each instanceof ConfigurationPropertiesBindingPostProcessor)) {
+                result = each.postProcessAfterInitialization(each.postProcessBeforeInitialization(result, null), null);
+            }
+        }
+        return result;
     }
 
     private static Flow loads(String way, Function<Rows, Voucher> load) {
