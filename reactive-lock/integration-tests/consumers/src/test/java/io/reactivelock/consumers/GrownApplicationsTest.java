@@ -35,7 +35,7 @@ class GrownApplicationsTest {
     private static final Path CORE = Release.checkout().resolve("reactive-lock/core/src/test/java/io/reactivelock");
     private static final String FLOWS =
             "EntityFlowsTest AllFlows AssociationFlows LoadFlows OverwriteFlows PropertyFlows"
-                    + " Flow Model Rows Shop EnhancingClassLoader";
+                    + " TenantFlows UnprovenFlows ValueFlows Flow Model NativeUnit Rows Shop EnhancingClassLoader";
     private static final String BOOT = "org.springframework.boot:spring-boot-starter-";
     private static final String OURS = "io.reactivelock:%s:" + System.getProperty("consumers.version");
 
@@ -177,7 +177,8 @@ class GrownApplicationsTest {
                 .replace("org.springframework.boot.data.r2dbc.test.autoconfigure.", old + "data.r2dbc.")
                 .replace("org.springframework.boot.jdbc.test.autoconfigure.", old + "jdbc.")
                 .replace("org.springframework.boot.webmvc.test.autoconfigure.", old + "web.servlet.")
-                .replace("org.springframework.boot.webflux.test.autoconfigure.", old + "web.reactive.");
+                .replace("org.springframework.boot.webflux.test.autoconfigure.", old + "web.reactive.")
+                .replace("orm.jpa.hibernate.", "orm.hibernate5.");
     }
 
     @ParameterizedTest
