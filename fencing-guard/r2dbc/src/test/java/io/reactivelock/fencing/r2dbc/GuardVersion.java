@@ -48,7 +48,7 @@ enum GuardVersion {
         database.execute("SET LOCAL lock_timeout = '2min';\n" + script);
     }
 
-    private static String currentScript() {
+    static String currentScript() {
         try (InputStream sql = Objects.requireNonNull(GuardVersion.class.getResourceAsStream(RESOURCE), RESOURCE)) {
             return new String(sql.readAllBytes(), StandardCharsets.UTF_8);
         } catch (IOException e) {
