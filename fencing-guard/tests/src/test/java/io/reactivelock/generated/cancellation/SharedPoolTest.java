@@ -94,6 +94,7 @@ class SharedPoolTest extends VirtualTimeFixture {
         unlocked = new UnlockedAcquisition(pool.create(), () -> R2dbcPool.runner(pool, OPTIONS));
         guard = R2dbcFencingGuard.create(pool, OPTIONS);
         await("the schema", guard.createSchema());
+        until("the end of the setup's own connection", () -> proxy.connections().size() == 1);
     }
 
     @AfterEach
