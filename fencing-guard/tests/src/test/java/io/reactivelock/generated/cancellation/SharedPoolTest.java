@@ -94,7 +94,6 @@ class SharedPoolTest extends VirtualTimeFixture {
         unlocked = new UnlockedAcquisition(pool.create(), () -> R2dbcPool.runner(pool, OPTIONS));
         guard = R2dbcFencingGuard.create(pool, OPTIONS);
         await("the schema", guard.createSchema());
-        until("the end of the setup's own connection", () -> proxy.connections().size() == 1);
     }
 
     @AfterEach
@@ -371,7 +370,12 @@ class SharedPoolTest extends VirtualTimeFixture {
         return database.execute("SELECT transfer FROM booking");
     }
 
+    /** The goodbye of the setup's own connection can arrive during one of the two measurements. */
     private long bytesOfATransaction(Mono<Connection> source) {
+        return Math.min(measureATransaction(source), measureATransaction(source));
+    }
+
+    private long measureATransaction(Mono<Connection> source) {
         long before = proxy.requestBytes();
         await("a transaction", Mono.usingWhen(source, transaction(tx -> execute(tx, Bank.UPDATE)), Connection::close));
         return proxy.requestBytes() - before;
