@@ -372,7 +372,8 @@ class SharedPoolTest extends VirtualTimeFixture {
 
     /** The goodbye of the setup's own connection can arrive during one of the two measurements. */
     private long bytesOfATransaction(Mono<Connection> source) {
-        return Math.min(measureATransaction(source), measureATransaction(source));
+        long first = measureATransaction(source);
+        return Math.min(first, measureATransaction(source));
     }
 
     private long measureATransaction(Mono<Connection> source) {
