@@ -1,6 +1,7 @@
 package io.reactivelock.quarkus;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.LockTimeoutException;
 import jakarta.enterprise.util.Nonbinding;
 import jakarta.interceptor.InterceptorBinding;
 import java.lang.annotation.Documented;
@@ -84,6 +85,76 @@ public @interface Locked {
     @Nonbinding
     boolean oncePerPeriod() default false;
 
+    /**
+     * Runs a {@link #oncePerPeriod} method at startup if the current period has not run. It runs once, however many
+     * periods were missed. A job that has never run, or whose last run is not on the current schedule, waits for its next
+     * trigger.
+     *
+     * @return whether to make up for a missed period
+     */
+    @Nonbinding
+    boolean catchUp() default false;
+
+    /**
+     * Limits how often a job starts one period. After a failure, a lost lease, a shutdown or a crash, any instance starts
+     * it again, so the method must be safe to repeat. The second attempt starts at least one lease time after the first,
+     * and that delay doubles with each attempt. A completed period never runs again, and the next period ends the
+     * attempts of this one.
+     *
+     * <p>A {@link #oncePerPeriod} job is repeated automatically. With {@link #period}, the application's next call makes
+     * the next attempt. Any other method cannot have attempts.
+     *
+     * @return the number of attempts, from 1 to 20
+     */
+    @Nonbinding
+    int attempts() default 1;
+
+    /**
+     * Runs the method once for each lock name and period across all instances, whoever calls it.
+     *
+     * <pre>{@code
+     * @Locked(value = "job:bill:{tenant}", period = "{day}", attempts = 3)
+     * public void bill(String tenant, LocalDate day) {
+     *     invoices.create(tenant, day);
+     * }
+     * }</pre>
+     *
+     * <p>The value is a {@code LocalDate}, a {@code YearMonth} or an {@code Instant}. It only orders the runs, and may be
+     * in the future. A call is skipped as with {@link OnBusy#SKIP} if the lock is held, or if its period or a later one
+     * has started and no further {@linkplain #attempts attempt} is due. The store remembers the period for 400 days.
+     *
+     * <p>The method needs a single plain lock, and must have no retry annotation.
+     *
+     * @return a placeholder for the period, or empty if the caller names none
+     */
+    @Nonbinding
+    String period() default "";
+
+    /**
+     * Admits several holders at once.
+     *
+     * @return the number of holders, or a placeholder for it, or empty for one holder
+     */
+    @Nonbinding
+    String permits() default "";
+
+    /**
+     * Selects a side of a read-write lock.
+     *
+     * @return the mode; by default, the lock is a plain one
+     */
+    @Nonbinding
+    Mode mode() default Mode.PLAIN;
+
+    /**
+     * Controls how a call behaves if a lock is held. With {@code SKIP} and {@code FAIL}, the wait time limits only the
+     * wait for the store's reply.
+     *
+     * @return the behaviour; by default, the call waits for the lock
+     */
+    @Nonbinding
+    OnBusy onBusy() default OnBusy.WAIT;
+
     /** {@return the lease time, such as {@code 30s}, or empty for {@code reactive-lock.defaults.lease-time}} */
     @Nonbinding
     String leaseTime() default "";
@@ -109,4 +180,24 @@ public @interface Locked {
      */
     @Nonbinding
     String holdAtLeast() default "";
+
+    /** The kinds of lock. All methods that use one name must be plain, or none. */
+    enum Mode {
+        /** A lock with one holder, or with {@link #permits}. */
+        PLAIN,
+        /** Shares the lock with other readers. */
+        READ,
+        /** Excludes readers, writers and holders of permits. */
+        WRITE
+    }
+
+    /** Behaviours of a call that finds a lock held. */
+    enum OnBusy {
+        /** Waits for the lock, and fails with {@link LockTimeoutException} after the wait time. */
+        WAIT,
+        /** Tries once, and otherwise returns or emits null, or an empty {@code Optional}. A primitive fails the build. */
+        SKIP,
+        /** Tries once, and fails with a {@link LockTimeoutException} that reports a wait time of zero. */
+        FAIL
+    }
 }

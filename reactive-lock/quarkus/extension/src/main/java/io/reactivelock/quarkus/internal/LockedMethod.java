@@ -5,6 +5,7 @@ import io.reactivelock.quarkus.Locked;
 import io.reactivelock.quarkus.internal.NameTemplate.Placeholder;
 import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import io.reactivelock.shared.internal.framework.DefaultMaxHold;
+import io.reactivelock.shared.internal.framework.LockedAttributes;
 import io.smallrye.mutiny.Uni;
 import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
@@ -35,7 +36,8 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
                 Settings.duration("maxHold", locked.maxHold(), options::maxHold).orElse(options);
         options = Settings.duration("holdAtLeast", locked.holdAtLeast(), options::holdAtLeast)
                 .orElse(options);
-        options = DefaultMaxHold.apply(options, isScheduled(source));
+        options = DefaultMaxHold.apply(
+                options, isScheduled(source) || !locked.period().isEmpty());
         List<NameTemplate> names = Stream.of(locked.value())
                 .map(name -> NameTemplate.of(name, source, locked.each()))
                 .toList();
@@ -68,6 +70,19 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
 
     String name() {
         return nameOf(source);
+    }
+
+    LockedAttributes attributes() {
+        return new LockedAttributes(
+                names.size() == 1 && !locked.each(),
+                locked.oncePerPeriod(),
+                !locked.period().isEmpty(),
+                locked.catchUp(),
+                locked.attempts(),
+                !locked.permits().isEmpty(),
+                locked.mode() != Locked.Mode.PLAIN,
+                locked.onBusy() == Locked.OnBusy.FAIL,
+                LockedAttributes.hasRetry(annotations().map(Annotation::annotationType)));
     }
 
     /** Sorts the locks by name, so that two calls cannot deadlock. */

@@ -74,6 +74,7 @@ final class MethodValidator {
     private void validate(LockedMethod method) {
         Method source = method.source();
         require(!method.names().isEmpty(), "it needs a lock name");
+        method.attributes().validate();
         require(
                 !source.getDeclaringClass().isInterface()
                         && (source.getModifiers() & (Modifier.ABSTRACT | Modifier.PRIVATE | Modifier.STATIC)) == 0,
@@ -158,8 +159,8 @@ final class MethodValidator {
                 method.annotation("io.quarkus.scheduler.Scheduled").isPresent(),
                 "oncePerPeriod needs exactly one @Scheduled annotation");
         require(
-                method.names().size() == 1 && !name.contains("{"),
-                "oncePerPeriod needs a single lock whose name has no placeholder");
+                !name.contains("{"),
+                "oncePerPeriod needs a lock whose name has no placeholder; use period for a job for each name");
         Method owner = jobs.computeIfAbsent(name, first -> method.source());
         require(
                 owner.equals(method.source()),
