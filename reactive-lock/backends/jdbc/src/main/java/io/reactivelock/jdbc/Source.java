@@ -80,17 +80,11 @@ interface Source {
 
         @Override
         public void restoreSchema(Connection connection, Database database) throws SQLException {
-            if (!KnownPools.hasSingleAddress(dataSource)) {
-                return;
-            }
-            try (Connection fresh = KnownPools.connectFresh(dataSource).orElse(null)) {
-                if (fresh != null && !database.findsLocks(connection)) {
-                    database.copySchema(fresh, connection);
-                }
-            } catch (SQLException e) {
-                // A user that may open no further connection can still use an existing table, but creates none.
-                if (!database.findsLocks(connection)) {
-                    throw e;
+            if (KnownPools.hasSingleAddress(dataSource) && !database.findsLocks(connection)) {
+                try (Connection fresh = KnownPools.connectFresh(dataSource).orElse(null)) {
+                    if (fresh != null) {
+                        database.copySchema(fresh, connection);
+                    }
                 }
             }
         }
