@@ -86,9 +86,12 @@ final class LibraryJars {
 
     private Stream<JavaClass> hierarchy(String type) {
         return read.computeIfAbsent(type, this::load).stream().flatMap(found -> {
-            Stream<JavaClass> parents =
-                    Stream.concat(found.getRawSuperclass().stream(), found.getRawInterfaces().stream());
-            return Stream.concat(Stream.of(found), parents.flatMap(parent -> hierarchy(parent.getName())));
+            Stream<String> superclass = found.isInterface()
+                    ? Stream.of(Object.class.getName()) // a call through an interface also finds its methods
+                    : found.getRawSuperclass().map(JavaClass::getName).stream();
+            Stream<String> parents =
+                    Stream.concat(superclass, found.getRawInterfaces().stream().map(JavaClass::getName));
+            return Stream.concat(Stream.of(found), parents.flatMap(this::hierarchy));
         });
     }
 
