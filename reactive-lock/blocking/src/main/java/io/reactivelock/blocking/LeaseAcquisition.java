@@ -16,6 +16,7 @@ import io.reactivelock.fencing.internal.locking.GrantRetry;
 import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.shared.internal.OwnLockException;
 import io.reactivelock.shared.internal.Texts;
+import io.reactivelock.shared.internal.tokens.KnownTokens;
 import io.reactivelock.shared.internal.tokens.KnownTurns;
 import io.reactivelock.shared.internal.tokens.RefusedGrantException;
 import java.time.Duration;
@@ -61,7 +62,10 @@ final class LeaseAcquisition {
         while (true) {
             Optional<Lease> lease = attempt.run(this, grant.request());
             try {
-                if (lease.isPresent() && fence.needsAdvance(lease.get())) {
+                // The token tells whether the lease is shared, because a reader inside a writer has the writer's.
+                if (lease.isPresent()
+                        && !KnownTokens.isShared(lease.get().token())
+                        && fence.needsAdvance(lease.get())) {
                     advance(fence, lease.get(), request.waitTime());
                 }
                 return lease;

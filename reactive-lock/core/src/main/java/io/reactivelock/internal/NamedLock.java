@@ -198,10 +198,7 @@ final class NamedLock extends TimerEntry {
         LockException error = seat == null
                 ? new LockTimeoutException(terms.name(), waitTime, null)
                 : seat.deadlineError(waitTime, lease != null || returnedGrants != waiter.returnedGrantsAtJoin);
-        // A re-entrant request follows that advice already, and one for permits cannot.
-        boolean couldReenter =
-                !waiter.request.isReentrant() && waiter.request.permits().isEmpty();
-        String holder = couldReenter ? OF_THIS_CLIENT + HOW_TO_REENTER : OF_THIS_CLIENT;
+        String holder = waiter.request.isReentrant() ? OF_THIS_CLIENT : OF_THIS_CLIENT + HOW_TO_REENTER;
         return lease != null && error instanceof LockTimeoutException timeout
                 ? new LockTimeoutException(
                         terms.name(), waitTime, timeout.heldFor().orElse(null), holder)

@@ -2,6 +2,7 @@ package io.reactivelock.recipes;
 
 import io.reactivelock.CheckReturnValue;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Shares;
 
 /**
  * A lock for many readers or one writer. Immutable.
@@ -20,7 +21,7 @@ import io.reactivelock.LockRequest;
 @CheckReturnValue
 public final class ReadWriteLock {
     /** The maximum number of concurrent readers. Further readers wait. */
-    public static final int MAX_READERS = 1_000_000;
+    public static final int MAX_READERS = Shares.TOTAL;
 
     private final LockRequest terms;
 

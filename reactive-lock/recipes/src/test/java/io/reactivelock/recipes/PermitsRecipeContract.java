@@ -152,7 +152,7 @@ interface PermitsRecipeContract extends RecipeContract {
                     .isInstanceOf(IllegalStateException.class)
                     .hasMessageContaining("wait for itself");
             Integer inside = scene.await(scene.first.withLock(
-                    lock.write(), lease -> scene.first.withLock(scene.request("a"), both -> Mono.just(1))));
+                    lock.write(), lease -> scene.first.withLock(lock.read().reentrant(), both -> Mono.just(1))));
             assertThat(inside).isEqualTo(1);
         }
     }

@@ -14,6 +14,7 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import java.lang.ref.WeakReference;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -22,7 +23,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -183,13 +187,30 @@ class ReentryTest {
         assertThat(outer.remaining()).isGreaterThan(ofSeconds(30));
     }
 
-    @Test
-    void aNestedPermitDoesNotAdviseReentry() {
-        LockRequest permit = AGAIN.permits(1, 2);
+    @ParameterizedTest
+    @CsvSource({"1, 1", "1, 3", "3, 3", "3, 5"})
+    @DisplayName("A15: a nested call that needs no more permits shares its caller's")
+    void aNestedCallSharesThePermitsOfItsCaller(int outerLimit, int innerLimit) {
+        Lease outer = now(start(locks.acquire(PLAIN.permits(outerLimit))));
 
-        assertThatThrownBy(start(locks.withLock(permit, outer -> locks.acquire(permit)))::join)
-                .hasMessageContaining("never re-entered")
-                .hasMessageNotContaining("reentrant()");
+        Lease inner = now(start(locks.acquire(AGAIN.permits(innerLimit)).contextWrite(outer::putInto)));
+
+        assertThat(inner.isReentry()).isTrue();
+        assertThat(inner.token()).isEqualTo(outer.token());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000000, 1000000, write lock", "500000, 1000000, 1 of 2", "1, 4, 1 of 4"})
+    @DisplayName("A15: a nested call that needs other permits fails at once")
+    void aNestedCallCannotHaveOtherPermits(int count, int total, String wanted) {
+        Lease outer = now(start(locks.acquire(PLAIN.permits(3))));
+
+        assertThat(start(locks.acquire(AGAIN.permits(count, total)).contextWrite(outer::putInto)))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withCauseInstanceOf(IllegalStateException.class)
+                .withMessageContaining("nested call (" + wanted + ") must be part of its caller's (1 of 3)");
+        assertThat(outer.isValid()).isTrue();
     }
 
     private CompletableFuture<@Nullable Long> consume(

@@ -11,9 +11,6 @@ public final class OwnLockException extends IllegalStateException {
      */
     public OwnLockException(LockRequest request, String caller) {
         super("lock '" + request.name() + "' is already held by this " + caller + ", which would wait for itself; "
-                + (request.permits().isEmpty()
-                        ? "make the request reentrant(), or"
-                        : "permits and read-write locks are never re-entered, so")
-                + " go on with the lease that the " + caller + " has");
+                + "make the request reentrant(), or go on with the lease that the " + caller + " has");
     }
 }
