@@ -7,6 +7,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.recipes.JobRun;
+import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedWaiter;
@@ -45,8 +46,7 @@ final class LockText {
     String holdersOf(FoundLock found) {
         List<ListedHold> holds = found.lock().holds();
         if (found.isPermits()) {
-            int taken = holds.stream().mapToInt(ListedHold::permits).sum();
-            return taken + " of " + found.lock().limit() + " permits";
+            return Shares.describe(found.lock());
         }
         return holds.isEmpty() ? "-" : holderOf(holds.get(0));
     }
@@ -59,7 +59,7 @@ final class LockText {
             lines.add(field("held by", holderOf(hold)));
             lines.add(field("  holder", hold.holder().toString()));
             if (found.isPermits()) {
-                lines.add(field("  permits", hold.permits() + " of " + lock.limit()));
+                lines.add(field("  permits", Shares.describe(hold.permits(), lock.limit())));
             }
             lines.add(field("  for", time(hold.heldFor())));
             lines.add(field("  lease", "ends within " + time(hold.remaining()) + " unless it is renewed"));

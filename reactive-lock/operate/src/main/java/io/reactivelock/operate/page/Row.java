@@ -2,6 +2,7 @@ package io.reactivelock.operate.page;
 
 import io.reactivelock.Holder;
 import io.reactivelock.operate.ClientInfo;
+import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
 import io.reactivelock.spi.ListedWaiter;
@@ -53,9 +54,7 @@ record Row(
                 .put("masked", viewer.hides(lock.name()))
                 .put("age", seen.source().now() - seen.at())
                 .put("limit", lock.limit())
-                .put(
-                        "taken",
-                        lock.holds().stream().mapToLong(ListedHold::permits).sum())
+                .put("taken", Shares.describe(lock))
                 .put("holders", lock.holds().size())
                 .put("holds", holds.stream().map(hold -> json(hold, viewer)).toList())
                 .put("waiting", lock.waiting())
@@ -68,6 +67,7 @@ record Row(
         return json(hold.holder(), viewer)
                 .put("token", Long.toString(hold.token()))
                 .put("permits", hold.permits())
+                .put("share", Shares.describe(hold.permits(), seen.lock().limit()))
                 .put("revoked", hold.isRevoked())
                 .put("remaining", hold.remaining().toMillis())
                 .put("heldFor", millis(hold.heldFor()));

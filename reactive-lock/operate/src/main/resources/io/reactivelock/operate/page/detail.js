@@ -60,7 +60,7 @@ function holdFacts(hold) {
       make('small', '', make('span', 'code', hold.holder))];
   return [
     fact('Held by', holder),
-    chosen.kind === 'permits' && fact('Permits', number(hold.permits)),
+    chosen.kind === 'permits' && fact('Permits', hold.share),
     sinceFact(hold),
     fact('Lease', `${duration(hold.remaining)} left`,
       chosen.reply?.finished ? ', kept after the end of the job'
@@ -95,7 +95,7 @@ function lockParts({lock, fence}) {
   const free = fact('Held by', make('b', 'good', 'No holder'), make('small', '', 'The lock is free.'));
   return [
     lock?.kind === 'permits' && part(make('p', '',
-      `${number(lock.taken)} of ${counted(lock.limit, 'permit')} taken by ${counted(lock.holders, 'holder')}`,
+      `${lock.taken} taken by ${counted(lock.holders, 'holder')}`,
       lock.holders > holds.length && `; the oldest ${holds.length} follow`)),
     ...holds.map(hold => holdPart(hold, shownFence)),
     !holds.length && part(make('dl', '', free, shownFence && fenceFact(fence))),

@@ -24,10 +24,7 @@ function holderCell(lock) {
   const hold = lock.holds[0];
   if (lock.gone) return make('span', 'quiet', lock.gone);
   if (!hold) return make('span', 'quiet', 'No holder');
-  if (lock.kind === 'permits') {
-    const taken = `${number(lock.taken)} of ${number(lock.limit)} permits`;
-    return [counted(lock.holders, 'holder'), make('small', '', taken)];
-  }
+  if (lock.kind === 'permits') return [counted(lock.holders, 'holder'), make('small', '', lock.taken)];
   if (hold.revoked) return [make('span', 'warn', 'Revoked'), make('small', '', 'until the lease ends')];
   return hold.application === undefined
     ? ['Unnamed client', make('small', '', clientId(hold.holder))]

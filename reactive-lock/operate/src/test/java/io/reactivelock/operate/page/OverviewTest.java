@@ -8,9 +8,9 @@ import io.reactivelock.FencingToken;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
-import io.reactivelock.Permits;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockReporter;
+import io.reactivelock.shared.internal.Shares;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ class OverviewTest extends PageScene {
     void showsAwaitedLocksFirstAndThenTheOldest() {
         FencingToken oldest = hold("job:old");
         seconds(5);
-        hold(backend.permits().orElseThrow(), "job:shared", new Permits(2, 5));
+        hold(backend.permits().orElseThrow(), "job:shared", Shares.oneOf(3));
         seconds(5);
         hold("order:2");
         hold("order:1");
@@ -49,7 +49,8 @@ class OverviewTest extends PageScene {
         assertThat(each(overview.get("rows"), "name")).containsExactly("order:2", "order:1", "job:old", "job:shared");
         assertThat(each(overview.get("rows"), "kind")).containsExactly("lock", "lock", "lock", "permits");
         assertThat(overview.at("/rows/2/holds/0/token").stringValue()).isEqualTo(Long.toString(oldest.value()));
-        assertThat(overview.at("/rows/3/taken").asInt()).isEqualTo(2);
+        assertThat(overview.at("/rows/3/taken").stringValue()).isEqualTo("1 of 3 permits");
+        assertThat(overview.at("/rows/3/holds/0/share").stringValue()).isEqualTo("1 of 3");
         assertThat(overview.at("/figures/held").asInt()).isEqualTo(4);
         assertThat(overview.at("/figures/waiting").asInt()).isEqualTo(3);
         assertThat(overview.at("/figures/longest").asInt()).isEqualTo(17_000);
