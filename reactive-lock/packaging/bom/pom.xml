@@ -37,6 +37,11 @@
       </dependency>
       <dependency>
         <groupId>io.reactivelock</groupId>
+        <artifactId>reactive-lock-memory</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.reactivelock</groupId>
         <artifactId>reactive-lock-redis</artifactId>
         <version>${project.version}</version>
       </dependency>

@@ -1,4 +1,4 @@
-package io.reactivelock.testkit;
+package io.reactivelock.memory;
 
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 
 /** The directory of the in-memory server. A pass lists the names in their order; the cursor is the last name read. */
-final class InMemoryDirectory implements LockDirectory, LockListing {
+final class MemoryDirectory implements LockDirectory, LockListing {
     private static final int STEP = 100;
 
-    private final InMemoryLocks locks;
+    private final MemoryLocks locks;
     private final LongSupplier clock;
 
-    InMemoryDirectory(InMemoryLocks locks, LongSupplier clock) {
+    MemoryDirectory(MemoryLocks locks, LongSupplier clock) {
         this.locks = locks;
         this.clock = clock;
     }

@@ -1,4 +1,4 @@
-package io.reactivelock.testkit;
+package io.reactivelock.memory;
 
 import io.reactivelock.spi.LockNote;
 import io.reactivelock.spi.LockNotes;
@@ -12,7 +12,7 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** The notes of the in-memory server. */
-final class InMemoryNotes implements LockNotes {
+final class MemoryNotes implements LockNotes {
     private final Scheduler clock;
 
     /** Guarded by this. */
@@ -20,7 +20,7 @@ final class InMemoryNotes implements LockNotes {
 
     private record Entry(LockNote note, long keptUntil) {}
 
-    InMemoryNotes(Scheduler clock) {
+    MemoryNotes(Scheduler clock) {
         this.clock = clock;
     }
 
@@ -47,8 +47,8 @@ final class InMemoryNotes implements LockNotes {
     }
 
     private synchronized @Nullable LockNote get(String name) {
-        Entry entry = entries.get(name);
-        return entry != null && now() - entry.keptUntil < 0 ? entry.note : null;
+        Entry entry = entries.computeIfPresent(name, (_, kept) -> now() - kept.keptUntil < 0 ? kept : null);
+        return entry == null ? null : entry.note;
     }
 
     synchronized void forget() {

@@ -2,35 +2,14 @@ package io.reactivelock.spring.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.LockedAutoConfiguration;
-import io.reactivelock.testkit.ContractTime;
-import io.reactivelock.testkit.LockNotesContract;
 import org.junit.jupiter.api.Test;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.scheduling.annotation.Scheduled;
-import reactor.test.scheduler.VirtualTimeScheduler;
 
-class MemoryBackendTest implements LockNotesContract {
-    private final VirtualTimeScheduler scheduler = VirtualTimeScheduler.create();
-    private final LockBackend backend = new MemoryBackend();
-
-    MemoryBackendTest() {
-        backend.start(scheduler);
-    }
-
-    @Override
-    public LockBackend backend() {
-        return backend;
-    }
-
-    @Override
-    public ContractTime time() {
-        return ContractTime.virtual(scheduler);
-    }
-
+class MemoryStoreTest {
     static class Report {
         @Scheduled(cron = "0 0 0 29 2 *")
         @Locked(name = "job:report", oncePerPeriod = true)

@@ -1,4 +1,4 @@
-package io.reactivelock.testkit;
+package io.reactivelock.memory;
 
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * permit with a limit of one. Guarded by the backend. Each transition takes the server's time and first removes expired
  * leases. Queries do not change the state.
  */
-final class InMemoryLock {
+final class MemoryLock {
     /** The time that a waiter has to claim a hand-off. A dead waiter delays the queue by at most this time. */
     private static final long CLAIM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -83,7 +83,7 @@ final class InMemoryLock {
         }
     }
 
-    InMemoryLock(Consumer<WaitSignal> signal) {
+    MemoryLock(Consumer<WaitSignal> signal) {
         this.signal = signal;
     }
 
