@@ -1,6 +1,7 @@
 package io.reactivelock.quarkus;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import jakarta.enterprise.util.Nonbinding;
 import jakarta.interceptor.InterceptorBinding;
@@ -131,7 +132,15 @@ public @interface Locked {
     String period() default "";
 
     /**
-     * Admits several holders at once.
+     * Admits several holders at once, across all instances.
+     *
+     * <pre>{@code
+     * @Locked(value = "export:{plan.tenant}", permits = "{plan.exports}")
+     * }</pre>
+     *
+     * <p>The limit is from 1 to 1,000, and can change at any time, as {@link LockRequest#permits(int)} explains. The
+     * holders do not exclude each other's writes, and are fenced like {@linkplain Mode#READ readers}. A limit of 1 is a
+     * write lock. The store must have permits, and no plain lock may use the name.
      *
      * @return the number of holders, or a placeholder for it, or empty for one holder
      */
@@ -139,7 +148,11 @@ public @interface Locked {
     String permits() default "";
 
     /**
-     * Selects a side of a read-write lock.
+     * Selects a side of a read-write lock, which serves its callers in order. The store must have permits, and no plain
+     * lock may use the name.
+     *
+     * <p>A nested call shares its caller's lease if it needs no more of it. A reader or a writer can call a reader, but a
+     * reader that calls a writer fails with {@link IllegalStateException}.
      *
      * @return the mode; by default, the lock is a plain one
      */
@@ -185,9 +198,9 @@ public @interface Locked {
     enum Mode {
         /** A lock with one holder, or with {@link #permits}. */
         PLAIN,
-        /** Shares the lock with other readers. */
+        /** Shares the lock with other readers. The guard rejects its writes once a later writer has started. */
         READ,
-        /** Excludes readers, writers and holders of permits. */
+        /** Excludes readers, writers and holders of permits, and is fenced like a plain lock. */
         WRITE
     }
 

@@ -3,6 +3,7 @@ package io.reactivelock.shared.internal.framework;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.shared.internal.TypedInput;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -29,7 +30,25 @@ public final class AnnotatedLocks {
      * sends nothing, because it does not subscribe.
      */
     public static void requireSupported(LockClient locks, LockRequest request) {
-        Objects.requireNonNull(locks.tryAcquire(request));
+        try {
+            Objects.requireNonNull(locks.tryAcquire(request));
+        } catch (IllegalStateException e) {
+            if (request.permits().isEmpty()) {
+                throw e;
+            }
+            throw new IllegalArgumentException(
+                    "permits and mode need a lock store with permits; choose one from docs/stores/README.md", e);
+        }
+    }
+
+    /** Applies the value of the attribute {@code permits}, or throws {@link IllegalArgumentException}. */
+    public static LockRequest withPermits(LockRequest request, String limit) {
+        try {
+            return request.permits(Integer.parseInt(TypedInput.strip(limit)));
+        } catch (NumberFormatException e) {
+            throw new IllegalArgumentException(
+                    "permits must be a whole number, or an expression for one, but was '" + limit + "'", e);
+        }
     }
 
     /** Rejects a call whose collection needs more than {@link #MAX_LOCKS} locks. */

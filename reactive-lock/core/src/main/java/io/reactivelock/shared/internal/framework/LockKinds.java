@@ -16,7 +16,7 @@ public final class LockKinds {
     /**
      * Records an annotation. A name without a letter or digit of its own could be any name, and is not compared.
      *
-     * @param literals the texts before, between and after the name's expressions
+     * @param literals the parts of the name, without the text of its expressions
      * @throws IllegalArgumentException if an earlier annotation uses the name for the other kind of lock
      */
     public void add(List<String> literals, boolean isPlain, String method) {

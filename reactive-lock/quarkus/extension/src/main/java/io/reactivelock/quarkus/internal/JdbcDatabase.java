@@ -20,6 +20,7 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import javax.sql.DataSource;
 import javax.sql.XADataSource;
 import org.jspecify.annotations.Nullable;
@@ -117,7 +118,9 @@ class JdbcDatabase implements GuardedDatabase {
     /** Returns the current thread's leases that its statements are checked against. */
     List<BoundLease> fencedLeases() {
         JdbcFencingGuard guard = primary;
-        return ThreadLeases.fencedBy(guard == null ? this : guard.fence());
+        Object fence = guard == null ? this : guard.fence();
+        return Stream.concat(ThreadLeases.fencedBy(fence).stream(), ThreadLeases.sharedIn(fence).stream())
+                .toList();
     }
 
     /** An application whose only datasource has a name may produce its own guard, or have none. */

@@ -3,6 +3,7 @@ package io.reactivelock.quarkus.internal;
 import io.reactivelock.LockRequest;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.quarkus.internal.NameTemplate.Placeholder;
+import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import io.reactivelock.shared.internal.framework.DefaultMaxHold;
 import io.reactivelock.shared.internal.framework.LockedAttributes;
@@ -17,13 +18,20 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A method with its parsed {@link Locked} annotation.
  *
+ * @param permits the placeholder for the number of holders, or null if that is the same for all calls
  * @param options the settings of all its locks
  */
-record LockedMethod(Method source, Locked locked, List<NameTemplate> names, LockRequest options) {
+record LockedMethod(
+        Method source,
+        Locked locked,
+        List<NameTemplate> names,
+        @Nullable NameTemplate permits,
+        LockRequest options) {
     /** Throws {@link IllegalArgumentException} if a name or a duration is invalid. */
     static LockedMethod of(Method source, LockRequest defaults) {
         Locked locked = source.getAnnotation(Locked.class);
@@ -45,7 +53,17 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
                 && names.stream().flatMap(name -> name.placeholders().stream()).noneMatch(Placeholder::isCollection)) {
             throw new IllegalArgumentException("each = true needs a collection or an array, as in item:{skus}");
         }
-        return new LockedMethod(source, locked, names, options);
+        NameTemplate permits =
+                locked.permits().startsWith("{") ? NameTemplate.of(locked.permits(), source, false) : null;
+        options = switch (locked.mode()) {
+            case READ -> options.permits(1, Shares.TOTAL);
+            case WRITE -> options.permits(1);
+            case PLAIN ->
+                locked.permits().isEmpty()
+                        ? options
+                        : AnnotatedLocks.withPermits(options, permits == null ? locked.permits() : "1");
+        };
+        return new LockedMethod(source, locked, names, permits, options);
     }
 
     static Stream<Method> declaredIn(Class<?> type) {
@@ -87,10 +105,13 @@ record LockedMethod(Method source, Locked locked, List<NameTemplate> names, Lock
 
     /** Sorts the locks by name, so that two calls cannot deadlock. */
     CallLocks locksFor(Object[] arguments) {
+        LockRequest terms = permits == null
+                ? options
+                : AnnotatedLocks.withPermits(options, permits.resolve(arguments).getFirst());
         Map<String, LockRequest> sorted = new TreeMap<>();
         for (NameTemplate template : names) {
             for (String each : template.resolve(arguments)) {
-                sorted.computeIfAbsent(each, name -> options.name(name).group(template.group()));
+                sorted.computeIfAbsent(each, name -> terms.name(name).group(template.group()));
                 if (locked.each()) {
                     AnnotatedLocks.requireFewLocks(sorted.size(), template.text());
                 }

@@ -2,6 +2,7 @@ package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.LockRequest;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.shared.internal.framework.LockKinds;
 import io.smallrye.mutiny.Uni;
 import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
@@ -32,6 +33,7 @@ final class MethodValidator {
 
     private final List<Feature> features;
     private final Map<String, Method> jobs = new HashMap<>();
+    private final LockKinds kinds = new LockKinds();
 
     MethodValidator(List<Feature> features) {
         this.features = features;
@@ -75,6 +77,9 @@ final class MethodValidator {
         Method source = method.source();
         require(!method.names().isEmpty(), "it needs a lock name");
         method.attributes().validate();
+        method.names()
+                .forEach(name ->
+                        kinds.add(name.literals(), method.options().permits().isEmpty(), method.name()));
         require(
                 !source.getDeclaringClass().isInterface()
                         && (source.getModifiers() & (Modifier.ABSTRACT | Modifier.PRIVATE | Modifier.STATIC)) == 0,

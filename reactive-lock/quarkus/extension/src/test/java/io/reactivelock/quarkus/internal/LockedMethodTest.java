@@ -36,6 +36,9 @@ class LockedMethodTest {
         @Scheduled(every = "2h")
         @Locked("report")
         void report();
+
+        @Locked(value = "export", permits = "3")
+        void export();
     }
 
     @Test
@@ -60,6 +63,15 @@ class LockedMethodTest {
 
         assertThat(sell(List.of("pear")).get(0).maxHold()).contains(Duration.ofHours(1));
         assertThat(report.options().maxHold()).contains(Duration.ofHours(24));
+    }
+
+    @Test
+    void takesAShareOfAFixedLimit() {
+        LockRequest defaults = LockRequest.of("defaults");
+        LockedMethod export = LockedMethod.of(Fixtures.method(Bank.class, "export"), defaults);
+
+        assertThat(export.locksFor(new Object[0]).request(0).permits())
+                .isEqualTo(defaults.permits(3).permits());
     }
 
     @Test

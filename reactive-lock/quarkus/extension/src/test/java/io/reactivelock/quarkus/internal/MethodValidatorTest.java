@@ -67,6 +67,9 @@ class MethodValidatorTest {
         @Locked(value = "a", fenced = false, leaseTime = "soon")
         void wrongDuration() {}
 
+        @Locked(value = "b", fenced = false, permits = "many")
+        void wrongPermits() {}
+
         @Locked(value = "a", fenced = false)
         static void isStatic() {}
 
@@ -135,6 +138,7 @@ class MethodValidatorTest {
         "unnamed, needs a lock name",
         "wrongName, names none of the parameters",
         "wrongDuration, leaseTime = 'soon' is invalid",
+        "wrongPermits, permits must be a whole number",
         "isStatic, private or static",
         "callback, lifecycle callback",
         "unscheduled, exactly one @Scheduled",
@@ -209,6 +213,22 @@ class MethodValidatorTest {
                 .singleElement()
                 .asString()
                 .contains("Overriding.sellInBatches");
+    }
+
+    static class PlainWriter {
+        @Locked(value = "prices:{tenant}", mode = Locked.Mode.READ)
+        void quote(String tenant) {}
+
+        @Locked("prices:{id}")
+        void reprice(String id) {}
+    }
+
+    @Test
+    void rejectsAPlainLockBesideReadersOfItsName() { // I9
+        assertThat(errors(PlainWriter.class))
+                .singleElement()
+                .asString()
+                .contains("PlainWriter.reprice would not exclude", "PlainWriter.quote", "add mode = WRITE");
     }
 
     @Test

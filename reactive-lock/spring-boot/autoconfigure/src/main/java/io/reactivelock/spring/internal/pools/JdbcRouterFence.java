@@ -113,7 +113,11 @@ final class JdbcRouterFence extends JdbcPoolFence {
         boolean isAutoCommit = sharing.recordAutoCommit(connection);
         String key = connection.getMetaData().getURL() + " " + router.tenant();
         ProbeResult result = results.get(key);
-        if (result == null && !holdsLock && !isAutoCommit) {
+        // The writes under a permit or a read lock are checked too, so its holder probes outside a transaction.
+        if (result == null
+                && !holdsLock
+                && !isAutoCommit
+                && (ThreadLeases.sharedIn(source).isEmpty() || JdbcSchemaProbe.isInTransaction(connection))) {
             return ProbeResult.of(PoolState.UNASKED);
         }
         if (result == null || (holdsLock && result.state().mayChange())) {
