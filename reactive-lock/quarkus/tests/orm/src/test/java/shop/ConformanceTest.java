@@ -5,7 +5,6 @@ import io.quarkus.narayana.jta.QuarkusTransaction;
 import io.quarkus.test.junit.QuarkusTest;
 import io.quarkus.test.junit.TestProfile;
 import io.reactivelock.LockClient;
-import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.conformance.BlockingSession;
 import io.reactivelock.conformance.Call;
 import io.reactivelock.conformance.EntityScenarios;
@@ -17,7 +16,6 @@ import io.reactivelock.conformance.Subject;
 import io.reactivelock.conformance.Write;
 import io.reactivelock.conformance.WriteContract;
 import io.reactivelock.fencing.FencingGuardOptions;
-import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.quarkustests.ConformanceProfile;
 import jakarta.enterprise.context.control.ActivateRequestContext;
@@ -79,12 +77,6 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
         @Inject
         EntityManager entities;
 
-        @Inject
-        LockClient client;
-
-        @Inject
-        JdbcFencingGuard guard;
-
         @Override
         public Call call(Write write) {
             return Call.onThread(() -> handle(write));
@@ -92,13 +84,12 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
 
         @ActivateRequestContext
         void handle(Write write) {
-            if (write.permits() > 0) {
-                BlockingLockClient.create(client).guard(guard)
-                        .runWithLock(write.requests().getFirst(), lease -> handle(write.withoutPermits()));
-                return;
-            }
             Thread caller = Thread.currentThread();
             Runnable work = () -> new Work(connections(), caller).run(write.steps()).run();
+            if (write.permits() > 0) {
+                withPermits(write, work);
+                return;
+            }
             List<String> locks = write.locks();
             Runnable call = switch (write.mode()) {
                 case FENCED -> () -> fenced(locks, work);
@@ -111,6 +102,19 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
                 case PLAIN -> work;
             };
             call.run();
+        }
+
+        private void withPermits(Write write, Runnable work) {
+            String name = write.locks().getFirst();
+            if (write.mode() == Write.Mode.FENCED && write.isReader()) {
+                reader(name, work);
+            } else if (write.mode() == Write.Mode.FENCED) {
+                writer(name, work);
+            } else if (write.isReader()) {
+                autoCommitReader(name, work);
+            } else {
+                oneOf(name, write.limit(), work);
+            }
         }
 
         @Locked(value = "{names}", each = true, leaseTime = Write.LEASE_TIME)
@@ -144,6 +148,28 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
 
         @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, fenced = false)
         void unfenced(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, mode = Locked.Mode.READ)
+        @Transactional
+        void reader(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, mode = Locked.Mode.WRITE)
+        @Transactional
+        void writer(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, mode = Locked.Mode.READ)
+        void autoCommitReader(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, permits = "{limit}")
+        void oneOf(String name, int limit, Runnable work) {
             work.run();
         }
 

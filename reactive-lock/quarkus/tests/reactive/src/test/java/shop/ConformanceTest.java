@@ -155,8 +155,10 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
             ContextLocals.put(CALLER, caller);
             Supplier<Uni<Void>> work = () -> new Work(this, caller).run(write.steps()).replaceWithVoid();
             List<String> locks = write.locks();
-            // The annotation has no permits, and the guard fences no transaction of Hibernate without it.
-            return switch (write.permits() > 0 ? Write.Mode.AUTO_COMMIT : write.mode()) {
+            if (write.permits() > 0 && write.mode() == Write.Mode.FENCED) {
+                return write.isReader() ? reader(locks.get(0), work) : writer(locks.get(0), work);
+            }
+            return switch (write.mode()) {
                 case FENCED -> fenced(locks, work);
                 case MINIMUM_HOLD -> minimumHold(locks.get(0), work);
                 case SHORT_WAIT -> shortWait(locks.get(0), locks.get(locks.size() - 1), work);
@@ -204,6 +206,18 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
         @Locked(value = "{name}", leaseTime = Write.SHORT_LEASE_TIME)
         @WithTransaction
         Uni<Void> shortLease(String name, Supplier<Uni<Void>> work) {
+            return work.get();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, mode = Locked.Mode.READ)
+        @WithTransaction
+        Uni<Void> reader(String name, Supplier<Uni<Void>> work) {
+            return work.get();
+        }
+
+        @Locked(value = "{name}", leaseTime = Write.LEASE_TIME, mode = Locked.Mode.WRITE)
+        @WithTransaction
+        Uni<Void> writer(String name, Supplier<Uni<Void>> work) {
             return work.get();
         }
 

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import reactor.core.publisher.Mono;
 
 /** A row and the lock of the same name, with the steps that change it and the other holders that compete for it. */
 final class Account {
@@ -104,6 +105,12 @@ final class Account {
 
     boolean isLocked() {
         return fixture.store.heldBy(name).isPresent();
+    }
+
+    /** Returns whether a request with this limit gets a permit at once. */
+    boolean admitsOneOf(int limit) {
+        LockRequest permit = LockRequest.of(name).waitTime(Patience.LIMIT).permits(limit);
+        return fixture.locks.tryWithLock(permit, Mono::just).block(Patience.LIMIT) != null;
     }
 
     void awaitRelease() {

@@ -3,6 +3,7 @@ package io.reactivelock.conformance;
 import static io.reactivelock.conformance.Account.SUCCESSORS_DEPOSIT;
 import static io.reactivelock.conformance.Step.call;
 import static io.reactivelock.conformance.Step.execute;
+import static io.reactivelock.conformance.Step.reenter;
 import static io.reactivelock.conformance.Write.ALL_PERMITS;
 import static io.reactivelock.conformance.Write.locked;
 import static io.reactivelock.conformance.Write.withPermits;
@@ -65,6 +66,67 @@ public interface PermitScenarios {
 
         new Takeover(scene(), own)
                 .assertNoLoss(work -> withPermits(1, Mode.AUTO_COMMIT, shared, call(locked(own, work))));
+    }
+
+    @Scenario(Guarantee.SHARED_LEASE)
+    default void limitChangesWhileItHasHolders() { // I9
+        Account shared = Account.shared(scene().fixture);
+        Step deposit = execute(shared.depositSql(1));
+        Pause first = scene().pause();
+        Pause second = scene().pause();
+        Call ofTwo = scene().callUntil(first, Write.oneOf(2, shared, first, deposit));
+        Call ofThree = scene().callUntil(second, Write.oneOf(3, shared, second, deposit));
+
+        assertThat(shared.admitsOneOf(5)).isFalse();
+        assertThat(shared.admitsOneOf(6)).isTrue();
+
+        first.resume();
+        ofTwo.succeeds();
+        second.resume();
+        ofThree.succeeds();
+        assertThat(shared.balance()).isEqualTo(2);
+    }
+
+    @Scenario(Guarantee.REENTRANCY)
+    default void readerOrWriterCallsAReader() { // A15
+        // Without its caller's lease, a nested reader takes a permit of its own, which only a reader leaves free.
+        for (int permits : scene().has(Difference.NO_LEASE) ? List.of(1) : List.of(1, ALL_PERMITS)) {
+            Account shared = Account.shared(scene().fixture).known();
+            Account own = scene().newAccount();
+            Write reader = withPermits(1, Mode.FENCED, shared, own.deposit());
+
+            scene().call(withPermits(permits, Mode.FENCED, shared, shared.deposit(), reenter(reader)))
+                    .succeeds();
+
+            assertThat(List.of(shared.balance(), own.balance())).containsOnly(1L);
+        }
+    }
+
+    @Scenario(Guarantee.WRITE_LOCK)
+    default void nestedReaderThatAWriterHasOvertakenStoresNothing() throws SQLException { // E2
+        Account shared = Account.shared(scene().fixture);
+        Pause pause = scene().pause();
+        Write nested = withPermits(1, Mode.FENCED, shared, shared.deposit());
+        Call holder = scene().callUntil(pause, Write.oneOf(3, shared, pause, call(nested)));
+
+        shared.takeOver();
+        pause.resume();
+
+        holder.failure().isInstanceOf(StaleTokenException.class);
+        assertThat(shared.balance()).isEqualTo(SUCCESSORS_DEPOSIT);
+    }
+
+    @Scenario(Guarantee.WRITE_LOCK)
+    default void readerCannotUpgrade() { // A15
+        Account shared = Account.shared(scene().fixture);
+        Write writer = withPermits(ALL_PERMITS, Mode.FENCED, shared, shared.deposit());
+
+        scene().call(withPermits(1, Mode.AUTO_COMMIT, shared, call(writer)))
+                .failure()
+                .isInstanceOf(IllegalStateException.class)
+                .hasMessageContaining("(write lock) must be part of its caller's (read lock)");
+
+        assertThat(shared.balance()).isZero();
     }
 
     @Scenario(Guarantee.WRITE_LOCK)

@@ -1,6 +1,7 @@
 package io.reactivelock.conformance;
 
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.Shares;
 import java.time.Duration;
 import java.util.List;
 
@@ -8,11 +9,10 @@ import java.util.List;
  * A call that takes any number of locks, and runs steps.
  *
  * @param locks the names in the order in which a driver that nests its calls takes them
- * @param permits how many permits it takes instead of a lock, or 0. One is a read lock, and all are a write lock. An
- *     annotation's driver takes them by hand
+ * @param permits how many permits it takes instead of a lock, or 0. One is a read lock, and all are a write lock
  */
 public record Write(Mode mode, List<String> locks, int permits, List<Step> steps) {
-    static final int ALL_PERMITS = 4;
+    static final int ALL_PERMITS = Shares.TOTAL;
 
     public static final String LEASE_TIME = "10m";
     public static final String WAIT_TIME = "2m";
@@ -58,9 +58,18 @@ public record Write(Mode mode, List<String> locks, int permits, List<Step> steps
         return new Write(mode, List.of(account.name()), permits, List.of(steps));
     }
 
-    /** Returns the rest of this call, for a driver that has taken its permits. */
-    public Write withoutPermits() {
-        return new Write(mode == Mode.FENCED ? Mode.TRANSACTION : Mode.PLAIN, List.of(), 0, steps);
+    /** Returns a call in the mode {@code AUTO_COMMIT} that takes one of a number of permits. */
+    static Write oneOf(int limit, Account account, Step... steps) {
+        return withPermits(Shares.oneOf(limit).count(), Mode.AUTO_COMMIT, account, steps);
+    }
+
+    public boolean isReader() {
+        return permits == 1;
+    }
+
+    /** Returns how many holders a call with permits admits. */
+    public int limit() {
+        return ALL_PERMITS / permits;
     }
 
     /** Returns the requests for a programmatic API. Locks are reentrant, as those of the annotations are. */
@@ -73,7 +82,7 @@ public record Write(Mode mode, List<String> locks, int permits, List<Step> steps
         LockRequest request = LockRequest.of(name).leaseTime(leaseTime).waitTime(Duration.ofMinutes(2));
         return switch (mode) {
             case FENCED, AUTO_COMMIT, UNFENCED ->
-                permits > 0 ? request.permits(permits, ALL_PERMITS) : request.reentrant();
+                (permits > 0 ? request.permits(permits, ALL_PERMITS) : request).reentrant();
             case SHORT_WAIT -> request.reentrant().waitTime(Duration.ofMillis(100));
             case SHORT_LEASE -> request.reentrant().leaseTime(Duration.ofSeconds(3));
             case MINIMUM_HOLD -> request.reentrant().holdAtLeast(leaseTime);

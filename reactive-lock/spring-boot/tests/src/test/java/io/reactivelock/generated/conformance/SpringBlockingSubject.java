@@ -4,7 +4,6 @@ import static io.reactivelock.conformance.Write.LEASE_TIME;
 import static io.reactivelock.conformance.Write.WAIT_TIME;
 
 import com.zaxxer.hikari.HikariDataSource;
-import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.conformance.BlockingSession;
 import io.reactivelock.conformance.Call;
 import io.reactivelock.conformance.Environment;
@@ -63,15 +62,13 @@ class SpringBlockingSubject implements Subject {
     }
 
     final void run(Write write) {
-        if (write.permits() > 0) {
-            application
-                    .getBean(BlockingLockClient.class)
-                    .runWithLock(write.requests().getFirst(), lease -> run(write.withoutPermits()));
-            return;
-        }
         List<String> names = write.locks();
         Thread caller = Thread.currentThread();
         Runnable work = () -> session(caller).run(write.steps()).run();
+        if (write.permits() > 0) {
+            withPermits(write, work);
+            return;
+        }
         Runnable call = switch (write.mode()) {
             case FENCED ->
                 switch (names.size()) {
@@ -88,6 +85,19 @@ class SpringBlockingSubject implements Subject {
             case PLAIN -> work;
         };
         call.run();
+    }
+
+    private void withPermits(Write write, Runnable work) {
+        String name = write.locks().getFirst();
+        if (write.mode() == Write.Mode.FENCED && write.isReader()) {
+            service.reader(name, work);
+        } else if (write.mode() == Write.Mode.FENCED) {
+            service.writer(name, work);
+        } else if (write.isReader()) {
+            service.autoCommitReader(name, work);
+        } else {
+            service.oneOf(name, write.limit(), work);
+        }
     }
 
     @Override
@@ -147,6 +157,28 @@ class SpringBlockingSubject implements Subject {
 
         @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, fenced = Locked.Fencing.FALSE)
         public void unfenced(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, mode = Locked.Mode.READ)
+        @Transactional
+        public void reader(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, mode = Locked.Mode.WRITE)
+        @Transactional
+        public void writer(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, mode = Locked.Mode.READ)
+        public void autoCommitReader(String name, Runnable work) {
+            work.run();
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, permits = "#{#limit}")
+        public void oneOf(String name, int limit, Runnable work) {
             work.run();
         }
 

@@ -5,12 +5,10 @@ import static io.reactivelock.conformance.Write.WAIT_TIME;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.spi.ConnectionFactory;
-import io.reactivelock.LockClient;
 import io.reactivelock.conformance.Call;
 import io.reactivelock.conformance.Environment;
 import io.reactivelock.conformance.Subject;
 import io.reactivelock.conformance.Write;
-import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Locked;
 import java.util.List;
 import org.springframework.context.support.GenericApplicationContext;
@@ -43,16 +41,15 @@ final class SpringReactiveSubject implements Subject {
     }
 
     private Mono<Void> run(Write write) {
-        if (write.permits() > 0) {
-            return application
-                    .getBean(R2dbcFencingGuard.class)
-                    .withLock(
-                            application.getBean(LockClient.class),
-                            write.requests().getFirst(),
-                            lease -> run(write.withoutPermits()));
-        }
         List<String> names = write.locks();
         Mono<Void> work = ReactorSession.work(write, client::inConnection, this::run);
+        if (write.permits() > 0) {
+            String name = names.getFirst();
+            if (write.mode() == Write.Mode.FENCED) {
+                return write.isReader() ? service.reader(name, work) : service.writer(name, work);
+            }
+            return write.isReader() ? service.autoCommitReader(name, work) : service.oneOf(name, write.limit(), work);
+        }
         return switch (write.mode()) {
             case FENCED ->
                 switch (names.size()) {
@@ -127,6 +124,28 @@ final class SpringReactiveSubject implements Subject {
 
         @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, fenced = Locked.Fencing.FALSE)
         public Mono<Void> unfenced(String name, Mono<Void> work) {
+            return work;
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, mode = Locked.Mode.READ)
+        @Transactional
+        public Mono<Void> reader(String name, Mono<Void> work) {
+            return work;
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, mode = Locked.Mode.WRITE)
+        @Transactional
+        public Mono<Void> writer(String name, Mono<Void> work) {
+            return work;
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, mode = Locked.Mode.READ)
+        public Mono<Void> autoCommitReader(String name, Mono<Void> work) {
+            return work;
+        }
+
+        @Locked(name = "#{#name}", leaseTime = LEASE_TIME, waitTime = WAIT_TIME, permits = "#{#limit}")
+        public Mono<Void> oneOf(String name, int limit, Mono<Void> work) {
             return work;
         }
 
