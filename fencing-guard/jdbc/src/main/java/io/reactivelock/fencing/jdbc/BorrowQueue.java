@@ -1,7 +1,10 @@
 package io.reactivelock.fencing.jdbc;
 
+import io.reactivelock.blocking.internal.WrappedBorrow;
+import io.reactivelock.fencing.internal.call.PoolOverflow;
 import io.reactivelock.fencing.jdbc.JdbcCalls.Call;
 import io.reactivelock.sql.internal.Withdrawal;
+import java.sql.Connection;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -16,6 +19,9 @@ import reactor.core.publisher.Mono;
  */
 final class BorrowQueue {
     static final int THREADS = 16;
+
+    /** The connections of those who have left the wait for the pool. */
+    final PoolOverflow<Connection> overflow = new PoolOverflow<>(WrappedBorrow::mayBeOpen);
 
     private final ThreadPoolExecutor executor = new ThreadPoolExecutor(
             THREADS, THREADS, 10, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), JdbcCalls::thread);

@@ -75,7 +75,7 @@ public final class WrappedBorrow implements AutoCloseable {
         return handedOut.stream().anyMatch(WrappedBorrow::mayBeOpen);
     }
 
-    private static boolean mayBeOpen(Connection connection) {
+    public static boolean mayBeOpen(Connection connection) {
         try {
             return !connection.isClosed();
         } catch (SQLException unknown) {

@@ -80,6 +80,11 @@ public record FenceReader(Function<List<String>, Mono<Reply>> highestTokens) {
         return read(tokens).doOnNext(Fence::requireOwn).then();
     }
 
+    /** Emits whether the server is read-only, given the tokens of at least one resource. */
+    Mono<Boolean> isReadOnly(SortedMap<String, FencingToken> tokens) {
+        return read(tokens).any(Fence::isUnknown);
+    }
+
     /** Emits those of the tokens whose fence has another token, or none. */
     Mono<SortedMap<String, FencingToken>> missing(SortedMap<String, FencingToken> tokens) {
         return read(tokens)

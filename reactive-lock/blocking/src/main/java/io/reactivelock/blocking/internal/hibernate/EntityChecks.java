@@ -84,7 +84,7 @@ public final class EntityChecks {
     }
 
     /**
-     * Marks a session's entities as older than a lock that the thread now holds. Call it outside a transaction.
+     * Marks a session's entities as older than a lock that the thread now holds.
      *
      * @param arguments null if the holder has none, and so can reach every entity through its local variables
      * @param hasTransactions false for a session that only reads, in which no transaction can have selected a tenant
@@ -101,7 +101,8 @@ public final class EntityChecks {
             try {
                 earlier.mark(lock, arguments, hasTransactions);
             } finally {
-                if (!wasConnected) { // the method may need the pool's last connection, or select another database
+                if (!wasConnected && !session.isTransactionInProgress()) {
+                    // The method may need the pool's last connection, or select another database.
                     link.manualDisconnect();
                 }
             }

@@ -2,6 +2,8 @@ package io.reactivelock.shared.internal.tokens;
 
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.Permits;
+import io.reactivelock.shared.internal.Shares;
 import java.lang.ref.Reference;
 import java.lang.ref.ReferenceQueue;
 import java.lang.ref.WeakReference;
@@ -31,6 +33,8 @@ public final class KnownTokens {
 
     /** The number of entries of turns. A process without re-entries skips the look-up. */
     private static final AtomicInteger TURNS = new AtomicInteger();
+
+    private static final Permits READER = new Permits(1, Shares.TOTAL);
 
     private static volatile boolean notesGrants;
 
@@ -155,8 +159,10 @@ public final class KnownTokens {
     }
 
     /** Notes the token object of a new lease that others can hold at the same time. */
-    public static void noteSharedGrant(FencingToken token) {
-        insert(new Entry(token, null, true)).state.isShared = true;
+    public static void noteSharedGrant(FencingToken token, Permits permits) {
+        TokenState state = insert(new Entry(token, null, true)).state;
+        state.isShared = true;
+        state.isReadLock = permits.equals(READER);
     }
 
     /**
@@ -196,6 +202,12 @@ public final class KnownTokens {
     public static boolean isShared(FencingToken token) {
         TokenState state = find(token);
         return state != null && state.isShared;
+    }
+
+    /** Returns the transaction that keeps a token's lock until it ends, or null. */
+    public static TokenState.@Nullable Keeper keeperOf(FencingToken token) {
+        TokenState state = find(token);
+        return state == null ? null : state.keeper;
     }
 
     private static Entry entryOf(FencingToken token) {

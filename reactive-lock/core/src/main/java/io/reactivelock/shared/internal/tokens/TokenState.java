@@ -21,6 +21,12 @@ public final class TokenState {
     /** Whether the subscriber has cancelled the work while the lease was valid. */
     public volatile boolean isCancelled;
 
+    /** Whether the lease is a reader's of a read-write lock. */
+    public volatile boolean isReadLock;
+
+    /** The transaction in which the lock was taken, and until whose end it lasts, or null. */
+    public volatile @Nullable Keeper keeper;
+
     private volatile List<Advance> advances = List.of();
 
     // Guarded by this
@@ -28,6 +34,14 @@ public final class TokenState {
     private Mono<Void> unflushedRequest = Mono.empty();
 
     TokenState() {}
+
+    /**
+     * What a guard needs to know about the transaction that keeps a lock.
+     *
+     * @param isTest whether it is the transaction around a test, whose snapshot may be older than the lock
+     * @param clientClosing completes when the lock client closes
+     */
+    public record Keeper(boolean isTest, Mono<Void> clientClosing) {}
 
     /** Returns the records in the order of their creation. A lease with any record is a fenced one. */
     public List<Advance> advances() {

@@ -3,6 +3,7 @@ package io.reactivelock.sql.internal.pools;
 import io.reactivelock.shared.internal.reflection.ForeignType;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.sql.SQLFeatureNotSupportedException;
 import java.util.List;
 import java.util.Optional;
 import javax.sql.DataSource;
@@ -39,6 +40,17 @@ interface PoolKind {
      */
     default Optional<Connection> connectFresh(Object pool) throws SQLException, ReflectiveOperationException {
         return Optional.empty();
+    }
+
+    /** Returns whether {@code source} is exactly this library's pool, and {@link #imitate} works. It does not block. */
+    default boolean canImitate(DataSource source) {
+        return false;
+    }
+
+    /** Like {@link #connectFresh}, with all the pool's settings, so that the connection can serve the application. */
+    default Connection imitate(DataSource source) throws SQLException {
+        throw new SQLFeatureNotSupportedException(
+                "cannot reproduce the settings of " + source.getClass().getName());
     }
 
     /**
