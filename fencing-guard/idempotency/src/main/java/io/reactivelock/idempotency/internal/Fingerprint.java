@@ -1,6 +1,7 @@
 package io.reactivelock.idempotency.internal;
 
 import io.reactivelock.idempotency.CanonicalBody;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -8,23 +9,27 @@ import org.jspecify.annotations.Nullable;
  *
  * @param exact the hash with the body's bytes, which is the only one in the responses of early releases
  * @param canonical the hash with the body's canonical form
- * @param credentials the hash of the {@link Credentials}, or null if they are not compared
+ * @param scopes the hash for each scope that is compared
  */
-record Fingerprint(String exact, String canonical, @Nullable String credentials) {
-    static Fingerprint of(Attempt.Request request, CanonicalBody form, @Nullable String credentials) {
+record Fingerprint(String exact, String canonical, Map<Scope, String> scopes) {
+    static Fingerprint of(Attempt.Request request, CanonicalBody form, Map<Scope, String> scopes) {
         byte[] body = request.body().get();
         return new Fingerprint(
                 Digests.fingerprint(request.method(), request.target(), body),
                 Digests.fingerprint(request.method(), request.target(), form.of(request.contentType(), body)),
-                credentials);
+                scopes);
     }
 
     boolean matches(Fingerprint other) {
         return exact.equals(other.exact) || canonical.equals(other.canonical);
     }
 
-    /** Tells whether a request may get the response that is stored with this fingerprint. */
-    boolean admits(Fingerprint retry) {
-        return credentials == null || credentials.equals(retry.credentials);
+    /** Returns the scope that keeps a request from the response that is stored with this fingerprint, if any. */
+    @Nullable
+    Scope conflictWith(Fingerprint retry) {
+        return scopes.keySet().stream()
+                .filter(scope -> !scopes.get(scope).equals(retry.scopes.get(scope)))
+                .findFirst()
+                .orElse(null);
     }
 }

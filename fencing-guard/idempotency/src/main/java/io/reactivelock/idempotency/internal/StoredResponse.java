@@ -8,18 +8,20 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * The result of an operation: a response, and the fingerprint of its request.
  *
  * <p>Format 1 is ASCII: {@code http1 <fingerprint> <status> <headers> <length of the body> <body>}. Headers and body
  * are Base64. The headers are names and values in turn, each in the form of {@link DataOutputStream#writeUTF}. Two
- * names carry the canonical fingerprint and the removed headers. The hash of the credentials is stored as the name of
- * a removed header.
+ * names carry the canonical fingerprint and the removed headers. The hash of each {@link Scope} is stored as the name
+ * of a removed header, so a release that does not know the scope still replays the response.
  */
 record StoredResponse(Fingerprint fingerprint, Response response) {
     /** The most bytes of the headers, with 4 bytes for the lengths of each. */
@@ -28,10 +30,9 @@ record StoredResponse(Fingerprint fingerprint, Response response) {
     private static final String FORMAT = "http1";
     private static final String CANONICAL = "Idempotent-Canonical";
     private static final String REMOVED = "Idempotent-Removed";
-    private static final String CREDENTIALS = "idempotent-credentials-";
 
     /** Covers the format, the fingerprints, two numbers, the spaces and the padding of Base64. */
-    private static final int FRAME = 370;
+    private static final int FRAME = 660;
 
     /** Returns the most characters of a result. */
     static int maxLength(int maxBody) {
@@ -63,9 +64,9 @@ record StoredResponse(Fingerprint fingerprint, Response response) {
                 out.writeUTF(CANONICAL);
                 out.writeUTF(fingerprint.canonical());
             }
-            if (fingerprint.credentials() != null) {
+            for (Map.Entry<Scope, String> scope : fingerprint.scopes().entrySet()) {
                 out.writeUTF(REMOVED);
-                out.writeUTF(CREDENTIALS + fingerprint.credentials());
+                out.writeUTF(scope.getKey().prefix + scope.getValue());
             }
         } catch (IOException textAbove64KiB) {
             throw headersTooLarge();
@@ -95,22 +96,22 @@ record StoredResponse(Fingerprint fingerprint, Response response) {
         List<Map.Entry<String, String>> headers = new ArrayList<>();
         Set<String> removed = new TreeSet<>();
         String canonical = fields[1];
-        String credentials = null;
+        Map<Scope, String> scopes = new EnumMap<>(Scope.class);
         for (Map.Entry<String, String> header : headers(Base64.getDecoder().decode(fields[3]))) {
             switch (header.getKey()) {
                 case CANONICAL -> canonical = header.getValue();
-                case REMOVED -> {
-                    if (header.getValue().startsWith(CREDENTIALS)) {
-                        credentials = header.getValue().substring(CREDENTIALS.length());
-                    } else {
-                        removed.add(header.getValue());
-                    }
-                }
+                case REMOVED ->
+                    Stream.of(Scope.values())
+                            .filter(scope -> header.getValue().startsWith(scope.prefix))
+                            .findFirst()
+                            .ifPresentOrElse(
+                                    scope -> scopes.put(scope, header.getValue().substring(scope.prefix.length())),
+                                    () -> removed.add(header.getValue()));
                 default -> headers.add(header);
             }
         }
         return new StoredResponse(
-                new Fingerprint(fields[1], canonical, credentials),
+                new Fingerprint(fields[1], canonical, scopes),
                 new Response(status, headers, removed, body, RequestOutcome.REPLAY));
     }
 

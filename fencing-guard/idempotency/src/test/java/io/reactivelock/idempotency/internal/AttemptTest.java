@@ -32,6 +32,12 @@ class AttemptTest {
     private static final String STORED = "http1 a028c9d1aac7efe0d027df9f42418c3085559e5dae5dfcd47f810de6db867fb3 201"
             + " AAhMb2NhdGlvbgAJL29yZGVycy83 4 cGFpZA==";
 
+    /** The same response with the hash of its tenant. */
+    private static final String STORED_WITH_TENANT = STORED.replace(
+            "cy83 ",
+            "cy83ABJJZGVtcG90ZW50LVJlbW92ZWQAUmlkZW1wb3RlbnQtdGVuYW50LTRlYTU1NGE2MThmZTk4N2IyMDIxMWFhYzNjNWRhMGQy"
+                    + "ZDYxMjhiYjIyOGMwMmY5ZjRiN2NlMWMwNzkwNzlmMjM= ");
+
     private final Attempt first = attempt(OPTIONS);
     private final Attempt retry = attempt(OPTIONS);
 
@@ -43,7 +49,7 @@ class AttemptTest {
         assertThat(first.operation()).isEqualTo("6f25e1847994d47fb04b3afc3c61e18906b8872dd5f0815ca99817dc1169c682");
         assertThat(operation(null, "key"))
                 .isEqualTo("c4d1a442d5e932d6defa4260d99334e601d77287ffe31b0a41ebcfd145f35eee");
-        assertThat(first.answer(CREATED, false)).isEqualTo(STORED);
+        assertThat(first.answer(CREATED, false)).isEqualTo(STORED_WITH_TENANT);
         assertThat(first.committed(STORED)).usingRecursiveComparison().isEqualTo(CREATED);
         Response replay = retry.committed(STORED);
         assertThat(replay.status()).isEqualTo(201);
@@ -104,6 +110,43 @@ class AttemptTest {
         assertThat(replay.removed()).isEmpty();
     }
 
+    @ParameterizedTest
+    @DisplayName("R4: a user of another tenant gets 422, although it has the same name")
+    @CsvSource({
+        "admin, X-Tenant, %s",
+        "admin, X-Organization-Id, %s",
+        "admin, Cookie, tenant=%s",
+        "admin, Host, %s.shop.example",
+        "admin, X-Forwarded-Host, %s.shop.example:443",
+        ", Host, %s.shop.example"
+    })
+    void separatesTenants(@Nullable String caller, String header, String value) {
+        String stored = stored(sentBy(caller, "order-1", header, value.formatted("acme")));
+
+        assertProblem(
+                sentBy(caller, "order-1", header, value.formatted("globex")).replay(stored), 422, "another tenant");
+        Response replay =
+                sentBy(caller, "order-1", header, value.formatted("acme")).replay(stored);
+        assertThat(replay.status()).isEqualTo(201);
+        assertThat(replay.removed()).isEmpty();
+    }
+
+    @Test
+    @DisplayName("R4: another application gets 422, unless both have chosen their consumer")
+    void separatesApplications() {
+        IdempotencyOptions defaults = IdempotencyOptions.defaults();
+        IdempotencyOptions shared = defaults.consumer("orders");
+        String stored = stored(servedBy("shop", defaults));
+
+        assertProblem(servedBy("billing", defaults).replay(stored), 422, "another application");
+        assertThat(servedBy("shop", defaults).replay(stored).status()).isEqualTo(201);
+        assertThat(servedBy("shop", defaults).replay(STORED).status()).isEqualTo(201);
+        assertThat(servedBy("green", shared)
+                        .replay(stored(servedBy("blue", shared)))
+                        .status())
+                .isEqualTo(201);
+    }
+
     @Test
     @DisplayName("R4: the users behind Spring Security's anonymous principal are anonymous too")
     void separatesTheUsersOfTheAnonymousPrincipal() {
@@ -116,6 +159,12 @@ class AttemptTest {
     @DisplayName("R4: a retry may change other headers, and also its credentials if it has a caller or a UUID")
     @CsvSource({
         "ada, order-1, Authorization,''",
+        "ada, order-1, X-Tenant-Token,''",
+        "ada, order-1, Origin,''",
+        "ada, order-1, Host, 10.0.0.",
+        "ada, order-1, Host, shop-",
+        "ada, order-1, X-Forwarded-Host, shop.example:808",
+        "ada, 8e03978e-40d5-43e8-bc93-6894a57f9324, X-Tenant,''",
         ", pay-8e03978e-40d5-43e8-bc93-6894a57f9324, Authorization,''",
         ", 018F3C1E-7B2A-7C4D-9E5F-0A1B2C3D4E5F, Authorization,''",
         ", order-1, Postman-Token,''",
@@ -387,9 +436,17 @@ class AttemptTest {
     }
 
     private static Attempt sentBy(@Nullable String caller, String key, String header, String value) {
-        List<Map.Entry<String, String>> headers = List.of(entry(header, value));
-        return new Attempt(
-                OPTIONS, caller, key, new Attempt.Request("POST", "/orders?a=1", "", headers, () -> bytes("order")));
+        String host = header.equals("Host") ? value : null;
+        return new Attempt(OPTIONS, caller, key, order(List.of(entry(header, value)), host, null));
+    }
+
+    private static Attempt servedBy(String application, IdempotencyOptions options) {
+        return new Attempt(options, "ada", "8e03978e-40d5-43e8-bc93-6894a57f9324", order(List.of(), null, application));
+    }
+
+    private static Attempt.Request order(
+            List<Map.Entry<String, String>> headers, @Nullable String host, @Nullable String application) {
+        return new Attempt.Request("POST", "/orders?a=1", "", headers, () -> bytes("order"), host, application);
     }
 
     private static String stored(Attempt attempt) {
@@ -402,7 +459,7 @@ class AttemptTest {
     }
 
     static Attempt.Request request(String method, String target, String body) {
-        return new Attempt.Request(method, target, "application/json", List.of(), () -> bytes(body));
+        return new Attempt.Request(method, target, "application/json", List.of(), () -> bytes(body), null, null);
     }
 
     private static FencingGuardException failure(Kind kind) {

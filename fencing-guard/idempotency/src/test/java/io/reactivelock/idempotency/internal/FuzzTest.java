@@ -134,7 +134,10 @@ class FuzzTest {
                 .toList();
         Set<String> removed = random.nextBoolean() ? Set.of() : Set.of(text(5));
         return new StoredResponse(
-                new Fingerprint("a1", random.nextBoolean() ? "a1" : "b2", random.nextBoolean() ? null : "c3"),
+                new Fingerprint(
+                        "a1",
+                        random.nextBoolean() ? "a1" : "b2",
+                        random.nextBoolean() ? Map.of() : Map.of(Scope.TENANT, "c3")),
                 new Response(200 + random.nextInt(400), headers, removed, body, RequestOutcome.REPLAY));
     }
 

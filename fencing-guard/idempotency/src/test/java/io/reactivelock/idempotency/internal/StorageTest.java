@@ -1,5 +1,6 @@
 package io.reactivelock.idempotency.internal;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.fencing.FencingGuardOptions;
@@ -28,7 +29,9 @@ class StorageTest {
     @ValueSource(ints = {1, 2, 3, 32 * 1024, 4 * 1024 * 1024})
     void theLargestResponseFits(int size) {
         IdempotencyOptions options = OPTIONS.maxResponseBody(size);
-        Attempt attempt = new Attempt(options, null, "key", AttemptTest.request("POST", "/", " {}"));
+        Attempt.Request request = new Attempt.Request(
+                "POST", "/", "application/json", List.of(), () -> " {}".getBytes(UTF_8), "shop.example", "shop");
+        Attempt attempt = new Attempt(options, null, "key", request);
         attempt.begin(List.of());
 
         String result = attempt.answer(

@@ -30,11 +30,13 @@ final class Requests {
         return Keys.parse(options, request.headers().getAll(Keys.HEADER)).map(key -> {
             String target = request.query() == null ? request.path() : request.path() + "?" + request.query();
             String type = Objects.toString(request.getHeader("Content-Type"), "");
+            String host =
+                    request.authority() == null ? null : request.authority().host();
             return new Attempt(
                     options,
                     caller.apply(context),
                     key,
-                    new Attempt.Request(method, target, type, request.headers(), body::getBytes));
+                    new Attempt.Request(method, target, type, request.headers(), body::getBytes, host, null));
         });
     }
 
