@@ -23,15 +23,13 @@ import org.springframework.web.util.pattern.PatternParseException;
 import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
-import reactor.util.Logger;
-import reactor.util.Loggers;
 
 /**
  * Filter that selects the idempotent requests. It is the last filter, so a replay passes the same authentication as a
  * first request. Without paths and annotations, it passes every request on and needs no database.
  */
 final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSingleton, SmartLifecycle {
-    private static final Logger LOG = Loggers.getLogger(IdempotencyFilter.class);
+    private static final String PATHS = "reactive-lock.idempotency.paths";
 
     /** The optional classes that {@link IdempotentRequestProcessor} needs, with their artifacts. */
     static final Map<String, String> REQUIRED_CLASSES = Map.of(
@@ -76,11 +74,13 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
                 throw new IllegalStateException("idempotent requests need the dependency " + artifact);
             }
         });
-        for (String pattern : Routes.withoutRoute(beans, paths)) {
-            LOG.warn(
-                    "reactive-lock.idempotency.paths has {}, which matches no route and protects nothing;"
-                            + " patterns omit spring.webflux.base-path",
-                    pattern);
+        List<String> unmatched = Routes.withoutRoute(beans, paths);
+        if (!unmatched.isEmpty()) {
+            throw new InvalidConfigurationPropertyValueException(
+                    PATHS,
+                    String.join(",", unmatched),
+                    "The pattern matches no route, so it protects nothing. Correct or remove it. Patterns omit"
+                            + " spring.webflux.base-path.");
         }
         List<HandlerMapping> mappings =
                 beans.getBeanProvider(HandlerMapping.class).orderedStream().toList();
@@ -89,9 +89,8 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
 
     /** Parses with the settings of the controllers, so that no spelling of a path avoids the filter. */
     private PathPattern pattern(String path) {
-        String property = "reactive-lock.idempotency.paths";
         if (!path.startsWith("/")) {
-            throw new InvalidConfigurationPropertyValueException(property, path, "A pattern must start with '/'.");
+            throw new InvalidConfigurationPropertyValueException(PATHS, path, "A pattern must start with '/'.");
         }
         PathPatternParser parser = beans.getBeanProvider(RequestMappingHandlerMapping.class).stream()
                 .map(RequestMappingHandlerMapping::getPathPatternParser)
@@ -100,7 +99,7 @@ final class IdempotencyFilter implements WebFilter, Ordered, SmartInitializingSi
         try {
             return parser.parse(path);
         } catch (PatternParseException e) {
-            throw new InvalidConfigurationPropertyValueException(property, path, e.getMessage() + ".");
+            throw new InvalidConfigurationPropertyValueException(PATHS, path, e.getMessage() + ".");
         }
     }
 

@@ -2,6 +2,12 @@ package io.reactivelock.spring.idempotency;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.springframework.http.MediaType.APPLICATION_JSON;
+import static org.springframework.web.reactive.function.server.RequestPredicates.POST;
+import static org.springframework.web.reactive.function.server.RequestPredicates.accept;
+import static org.springframework.web.reactive.function.server.RequestPredicates.path;
+import static org.springframework.web.reactive.function.server.RouterFunctions.nest;
+import static org.springframework.web.reactive.function.server.RouterFunctions.route;
 
 import io.r2dbc.spi.ConnectionFactories;
 import io.r2dbc.spi.ConnectionFactory;
@@ -9,12 +15,15 @@ import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.idempotency.IdempotencyOptions;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.testservers.Ports;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.autoconfigure.AutoConfigurations;
 import org.springframework.boot.autoconfigure.EnableAutoConfiguration;
@@ -24,17 +33,28 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.boot.test.context.runner.ReactiveWebApplicationContextRunner;
 import org.springframework.boot.test.context.runner.WebApplicationContextRunner;
+import org.springframework.context.annotation.Bean;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.transaction.ReactiveTransactionManager;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.PostMapping;
 import org.springframework.web.bind.annotation.RestController;
+import org.springframework.web.reactive.HandlerMapping;
+import org.springframework.web.reactive.function.server.HandlerFunction;
+import org.springframework.web.reactive.function.server.RouterFunction;
+import org.springframework.web.reactive.function.server.ServerResponse;
+import org.springframework.web.reactive.handler.SimpleUrlHandlerMapping;
+import org.springframework.web.reactive.resource.ResourceWebHandler;
 import org.springframework.web.reactive.result.method.annotation.RequestMappingHandlerMapping;
+import org.springframework.web.util.pattern.PathPatternParser;
 import reactor.core.publisher.Mono;
 
 @DisplayName("The start of an application with idempotent requests")
 @Tag("full")
 class IdempotencyStartTest {
+    private static final HandlerFunction<ServerResponse> OK =
+            _ -> ServerResponse.ok().build();
+
     private final ReactiveWebApplicationContextRunner runner = new ReactiveWebApplicationContextRunner()
             .withConfiguration(AutoConfigurations.of(IdempotencyAutoConfiguration.class))
             .withBean(RequestMappingHandlerMapping.class);
@@ -100,7 +120,12 @@ class IdempotencyStartTest {
     }
 
     @EnableAutoConfiguration
-    static class Bare {}
+    static class Bare {
+        @Bean
+        RouterFunction<ServerResponse> listed() {
+            return route(POST("/listed/{id}"), OK);
+        }
+    }
 
     private static void assertFails(ReactiveWebApplicationContextRunner application, String message) {
         application.run(context -> assertThat(context).getFailure().hasStackTraceContaining(message));
@@ -156,9 +181,43 @@ class IdempotencyStartTest {
     @DisplayName("fails for an invalid property")
     void rejectsAnInvalidProperty(String property, String message) {
         assertFails(
-                runner.withPropertyValues("reactive-lock.idempotency.paths=/payments")
+                runner.withBean(RouterFunction.class, () -> route(POST("/payments"), OK))
+                        .withPropertyValues("reactive-lock.idempotency.paths=/payments")
                         .withPropertyValues("reactive-lock.idempotency." + property),
                 message);
+    }
+
+    @Test
+    @DisplayName("fails for a path that matches no route")
+    void rejectsAPathWithoutARoute() {
+        assertFails(
+                runner.withBean(RouterFunction.class, () -> nest(accept(APPLICATION_JSON), route(POST("/orders"), OK)))
+                        .withBean(
+                                SimpleUrlHandlerMapping.class,
+                                () -> new SimpleUrlHandlerMapping(Map.of("/**", new ResourceWebHandler())))
+                        .withPropertyValues("reactive-lock.idempotency.paths=/orders,/api/orders"),
+                "'/api/orders' is invalid: The pattern matches no route");
+    }
+
+    static Stream<Object> routesWithoutAController() {
+        RouterFunction<ServerResponse> opaque = _ -> Mono.just(OK);
+        HandlerMapping gateway = _ -> Mono.just(OK);
+        return Stream.of(
+                nest(path("/api"), route(POST("/orders"), OK)),
+                route(accept(APPLICATION_JSON).and(request -> request.path().endsWith("orders")), OK),
+                opaque,
+                gateway,
+                new SimpleUrlHandlerMapping(Map.of("/api/*", OK)));
+    }
+
+    @ParameterizedTest
+    @MethodSource("routesWithoutAController")
+    @DisplayName("accepts a path that a router function or another mapping may serve")
+    void acceptsAPathWithoutAController(Object routes) {
+        runner.withBean("routes", Object.class, () -> routes)
+                .run(context -> assertThat(Routes.withoutRoute(
+                                context, List.of(PathPatternParser.defaultInstance.parse("/api/orders"))))
+                        .isEmpty());
     }
 
     @Test
