@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal.call;
 
+import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.fencing.internal.session.SqlSession;
 import io.reactivelock.shared.internal.FailureReason;
@@ -18,7 +19,7 @@ import reactor.util.Loggers;
  *
  * <p>If the pool has one database, all its sessions use the schema that {@link HomeSchema} has found. Otherwise, the
  * schema is recorded for each physical connection, because a routing pool can lead to several guards. If two sessions
- * report different schemas, the pool is ambiguous, and each checkout needs its own query.
+ * report different schemas, the pool is ambiguous: each checkout needs its own query, or fails if the pool cannot route.
  */
 public final class SchemaLocator {
     private static final Logger LOG = Loggers.getLogger(SchemaLocator.class);
@@ -28,7 +29,9 @@ public final class SchemaLocator {
 
     private volatile @Nullable String schema;
     private volatile @Nullable String home;
-    private volatile boolean isAmbiguous;
+
+    /** Describes the two schemas of an ambiguous pool. */
+    private volatile @Nullable String conflict;
 
     /** Returns the quoted schema of the pool, or null if no session has seen one, or if there are several. */
     @Nullable
@@ -43,7 +46,7 @@ public final class SchemaLocator {
     }
 
     public boolean isAmbiguous() {
-        return isAmbiguous;
+        return conflict != null;
     }
 
     /** Returns the quoted schema for a session, or null if that session must be asked. */
@@ -55,7 +58,7 @@ public final class SchemaLocator {
 
     /** Records the schema in which a fresh connection finds the guard. */
     synchronized void settle(SqlSession<?> session, String found) {
-        if ("".equals(session.address()) && !isAmbiguous) {
+        if ("".equals(session.address()) && !isAmbiguous()) {
             schema = found;
             home = found;
         } else {
@@ -64,22 +67,29 @@ public final class SchemaLocator {
     }
 
     /**
-     * Records the schema in which a session finds the guard, or to which it has been directed. A second schema logs a
-     * warning, and makes the pool ambiguous for good.
+     * Records the schema in which a session finds the guard, or to which it has been directed. A second schema makes the
+     * pool ambiguous for good.
+     *
+     * @throws FencingGuardException if an ambiguous pool has one database, where chance would choose a holder's guard
      */
     synchronized void record(SqlSession<?> session, String found) {
         if (home != null) {
             return;
         }
+        boolean mayRoute = !"".equals(session.address());
         if (schema != null && !schema.equals(found)) {
-            LOG.warn(
-                    "The connections of one pool see different fencing guards, in {} and {}. Holders exclude each other"
-                            + " only if they use the same one. Unless that is intended, drop one of the two",
-                    schema,
-                    found);
-            isAmbiguous = true;
+            conflict = "The connections of one pool see different fencing guards, in " + schema + " and " + found
+                    + ". Holders exclude each other only if they use the same one";
+            if (mayRoute) {
+                LOG.warn(conflict + ". Unless the pool routes to several databases, drop one of the two");
+            }
         }
-        schema = isAmbiguous ? null : found;
+        schema = isAmbiguous() ? null : found;
+        if (isAmbiguous() && !mayRoute) {
+            String message = conflict + ", so stop all instances, and merge the guards, as docs/upgrading.md describes";
+            throw FailureReason.SEVERAL_GUARDS.attachTo(
+                    new FencingGuardException(FencingGuardException.Kind.PERMANENT, message, null));
+        }
         sessions.add(session.identity());
     }
 
@@ -104,13 +114,13 @@ public final class SchemaLocator {
         Mono<String> ofSession =
                 dialect.locate(monitored).onErrorMap(e -> dialect.translateGuardError(description, Stage.OPEN, e));
         Mono<String> ofHome =
-                Mono.justOrEmpty(schema).switchIfEmpty(isAmbiguous ? Mono.empty() : runner.locateHome(description));
+                Mono.justOrEmpty(schema).switchIfEmpty(isAmbiguous() ? Mono.empty() : runner.locateHome(description));
         Mono<String> ofPool = ofHome.switchIfEmpty(runner.locate(description));
         return (state.mayHaveLeftSchema() ? ofPool.switchIfEmpty(ofSession) : ofSession.switchIfEmpty(ofHome))
                 .doOnNext(found -> record(monitored.session(), found))
                 // An aborted transaction rejects every query, but must still be able to roll back or to recover.
                 .onErrorResume(
-                        error -> FailureReason.TRANSACTION_ABORTED.isOf(error) && !isAmbiguous,
+                        error -> FailureReason.TRANSACTION_ABORTED.isOf(error) && !isAmbiguous(),
                         aborted -> ofPool.switchIfEmpty(Mono.error(aborted)))
                 .doOnNext(found -> use(found, monitored, state))
                 .then();
