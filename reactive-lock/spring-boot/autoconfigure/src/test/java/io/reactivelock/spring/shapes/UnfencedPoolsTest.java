@@ -191,6 +191,23 @@ class UnfencedPoolsTest {
 
     @ParameterizedTest
     @EnumSource
+    void rejectsAProcedureButNoFunctionOnASecondPoolWithoutTheSchema(Api api) {
+        Site bare = Site.create();
+        bare.execute("CREATE PROCEDURE sell() LANGUAGE sql AS $$" + Site.sale("plain", sku) + "$$");
+        bare.execute("CREATE FUNCTION sales() RETURNS bigint LANGUAGE sql AS $$" + TwoPools.READ + "$$");
+        twoPools.start(api, main, bare, Access.DEFAULT);
+
+        twoPools.run(sku, false, null, "SELECT sales(), '; CALL sell()' AS text");
+        for (String call : List.of("/* sale */ CALL sell()", "DO $$BEGIN CALL sell(); END$$")) {
+            assertThatThrownBy(() -> twoPools.run(sku, false, null, call))
+                    .hasStackTraceContaining("cannot protect a write to the pool 'second'");
+        }
+
+        assertThat(bare.sold("plain", sku)).isZero();
+    }
+
+    @ParameterizedTest
+    @EnumSource
     void updatesTheSchemaOfASecondDatabaseOnlyOnRequest(Api api) {
         Site second = Site.create().withGuard();
         second.execute("DROP PROCEDURE fencing_guard3_enter_v1");

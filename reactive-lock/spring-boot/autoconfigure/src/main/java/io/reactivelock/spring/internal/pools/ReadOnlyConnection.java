@@ -26,10 +26,17 @@ import org.reactivestreams.Publisher;
 record ReadOnlyConnection(Connection delegate, @Nullable String rejection) implements Connection, Wrapped<Connection> {
 
     private String requireNoWrite(String sql) {
-        if (rejection != null && StatementText.hasWrite(sql)) {
+        if (rejection != null && (StatementText.hasWrite(sql) || callsPostgresProcedure(sql))) {
             throw new FencingGuardException(FencingGuardException.Kind.PERMANENT, rejection, null);
         }
         return sql;
+    }
+
+    /** In a transaction, the server decides, so a procedure that only reads can run there. */
+    private boolean callsPostgresProcedure(String sql) {
+        return StatementText.hasProcedureCall(sql)
+                && isAutoCommit()
+                && getMetadata().getDatabaseProductName().contains("PostgreSQL");
     }
 
     @Override
