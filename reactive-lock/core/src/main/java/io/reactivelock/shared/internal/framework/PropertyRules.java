@@ -40,6 +40,11 @@ public final class PropertyRules {
 
     private PropertyRules() {}
 
+    /** Returns an invalid value for a message. It omits what follows a URL's scheme, which can include a password. */
+    public static String withoutPassword(String value) {
+        return value.replaceFirst("(?s):.*", ":...");
+    }
+
     /** Rejects a duration whose unit looks like months. */
     public static void rejectMonths(String setting, String duration) {
         if (duration.matches("\\+?\\d+M")) {

@@ -164,7 +164,8 @@ final class Settings {
     private Optional<Boolean> choice(String name, String yes, String no) {
         String value = read(name).toLowerCase(Locale.ROOT);
         if (!List.of("", yes, no).contains(value)) {
-            throw new IllegalArgumentException(PREFIX + name + " must be " + yes + " or " + no + ", but was " + value);
+            throw new IllegalArgumentException(PREFIX + name + " must be " + yes + " or " + no + ", but was "
+                    + PropertyRules.withoutPassword(value));
         }
         return value.isEmpty() ? Optional.empty() : Optional.of(value.equals(yes));
     }

@@ -56,6 +56,7 @@ class SettingsTest {
     @ParameterizedTest
     @CsvSource({
         "store, memory, must be jdbc or redis",
+        "store, redis://:secret@host, but was redis:...",
         "initialize-schema, true, must be always or never",
         "defaults.lease-time, 1ms, 10ms",
         "defaults.wait-time, long, a duration such as 30s",

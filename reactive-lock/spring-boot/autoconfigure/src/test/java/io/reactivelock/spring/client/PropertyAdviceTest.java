@@ -40,6 +40,13 @@ class PropertyAdviceTest {
         assertThat(log).contains("Invalid value '" + store.strip() + "'", "remove this property", advice);
     }
 
+    @Test
+    void omitsThePasswordOfAUrlAsStore(CapturedOutput log) {
+        assertThatRuntimeException().isThrownBy(() -> start("--reactive-lock.store=redis://:opensesame@host"));
+
+        assertThat(log).contains("Invalid value 'redis:...'").doesNotContain("opensesame");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"reactive-lock.lease-time", "reactiveLock.leaseTime", "reactive.lock.lease.time"})
     void suggestsTheGroupOfAMisplacedProperty(String name, CapturedOutput log) {
