@@ -2,6 +2,7 @@ package io.reactivelock.spring.internal.aop;
 
 import io.reactivelock.spring.Locked;
 import java.lang.reflect.Method;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.springframework.aot.hint.BindingReflectionHintsRegistrar;
@@ -10,6 +11,7 @@ import org.springframework.aot.hint.MemberCategory;
 import org.springframework.aot.hint.ReflectionHints;
 import org.springframework.aot.hint.RuntimeHints;
 import org.springframework.aot.hint.RuntimeHintsRegistrar;
+import org.springframework.aot.hint.TypeReference;
 import org.springframework.beans.factory.aot.BeanRegistrationAotContribution;
 import org.springframework.beans.factory.aot.BeanRegistrationAotProcessor;
 import org.springframework.beans.factory.support.RegisteredBean;
@@ -29,6 +31,14 @@ public final class LockedRuntimeHints implements RuntimeHintsRegistrar, BeanRegi
         hints.reflection()
                 .registerTypeIfPresent(classLoader, "io.reactivelock.recipes.LockedJob")
                 .registerTypeIfPresent(classLoader, "io.reactivelock.operate.ClientInfo");
+        // LateBodies proxies these interfaces.
+        for (String type : List.of(
+                LateBodies.RESPONSE,
+                "org.springframework.web.reactive.function.server.EntityResponse",
+                "org.springframework.http.codec.HttpMessageWriter")) {
+            hints.reflection().registerTypeIfPresent(classLoader, type, MemberCategory.INVOKE_PUBLIC_METHODS);
+            hints.proxies().registerJdkProxy(TypeReference.of(type));
+        }
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivex.rxjava3.core.Single;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.stream.Stream;
@@ -36,7 +37,10 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.core.io.support.SpringFactoriesLoader;
 import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
+import org.springframework.http.ResponseEntity;
 import org.springframework.scheduling.annotation.Scheduled;
+import org.springframework.web.bind.annotation.PostMapping;
+import org.springframework.web.servlet.mvc.method.annotation.StreamingResponseBody;
 import reactor.core.publisher.ConnectableFlux;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
@@ -55,6 +59,43 @@ class LockedChecksTest {
         public Future<String> pending() {
             return new CompletableFuture<>();
         }
+    }
+
+    static class DefersItsHandler {
+        @Locked("a")
+        @PostMapping("/sales")
+        public Callable<String> sell() {
+            return () -> "sold";
+        }
+    }
+
+    static class StreamsItsBody {
+        @Locked("a")
+        public ResponseEntity<StreamingResponseBody> sell() {
+            return ResponseEntity.ok(out -> out.write(1));
+        }
+    }
+
+    static class ClaimsATask {
+        @Locked("a")
+        public Callable<String> claim() {
+            return () -> "done";
+        }
+
+        @Locked("a")
+        @PostMapping("/sales")
+        public ResponseEntity<?> sell() {
+            return ResponseEntity.ok("sold");
+        }
+    }
+
+    @Test
+    @DisplayName("accepts a finished response, and a Callable that no handler returns")
+    void acceptsAFinishedResponseAndAClaimedTask() {
+        withLocks().withBean(ClaimsATask.class).run(context -> {
+            assertThat(context.getBean(ClaimsATask.class).claim().call()).isEqualTo("done");
+            assertThat(context.getBean(ClaimsATask.class).sell().getBody()).isEqualTo("sold");
+        });
     }
 
     static class SkipsANumber {
@@ -298,6 +339,8 @@ class LockedChecksTest {
                         new Pending(),
                         "@Locked(\"a\") on " + Pending.class.getName()
                                 + ".pending: it returns java.util.concurrent.Future, whose work would continue"),
+                Arguments.of(new DefersItsHandler(), "java.util.concurrent.Callable, whose work would continue"),
+                Arguments.of(new StreamsItsBody(), "StreamingResponseBody, whose work would continue"),
                 Arguments.of(new SkipsANumber(), "int cannot be empty"),
                 Arguments.of(
                         new StreamingType(), ".lazy: it returns java.util.stream.Stream, whose work would continue"),
