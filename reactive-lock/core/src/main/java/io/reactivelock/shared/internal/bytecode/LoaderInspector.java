@@ -26,6 +26,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -74,11 +75,19 @@ public final class LoaderInspector {
 
     /** A method that returns an entity counts too, because its caller may load the entity and put it into the cache. */
     public boolean readsDatabase(Class<?> bean, Method loader) {
+        return mayUse(bean, loader, (_, _) -> true) || DatabaseTypes.returnsEntity(bean, loader);
+    }
+
+    /**
+     * Returns whether any method can make a certain use of a database, or runs code that the search cannot follow.
+     *
+     * @param counts tests a type of a database API with the signature that is called, or with an empty one for a field
+     */
+    public boolean mayUse(Class<?> bean, Method method, BiPredicate<Class<?>, String> counts) {
         try {
             return DatabaseTypes.isApi(bean)
-                    || Stream.of(loader.getGenericParameterTypes()).anyMatch(LoaderInspector::isDeferred)
-                    || new Search(loader.getDeclaringClass()).from(bean, ClassFiles.signature(loader))
-                    || DatabaseTypes.returnsEntity(bean, loader);
+                    || Stream.of(method.getGenericParameterTypes()).anyMatch(LoaderInspector::isDeferred)
+                    || new Search(method.getDeclaringClass(), counts).from(bean, ClassFiles.signature(method));
         } catch (NoSuchElementException
                 | UncheckedIOException
                 | IllegalArgumentException
@@ -110,13 +119,15 @@ public final class LoaderInspector {
 
     private final class Search {
         private final Class<?> home;
+        private final BiPredicate<Class<?>, String> counts;
         private final Set<List<?>> seenCalls = new HashSet<>();
         private final Set<Code> seenCode = new HashSet<>();
         private final Queue<Code> pending = new ArrayDeque<>();
         private final Map<Class<?>, Boolean> own = new HashMap<>();
 
-        Search(Class<?> home) {
+        Search(Class<?> home, BiPredicate<Class<?>, String> counts) {
             this.home = home;
+            this.counts = counts;
         }
 
         boolean from(Class<?> bean, String loader) {
@@ -158,7 +169,7 @@ public final class LoaderInspector {
             }
             boolean isApi = DatabaseTypes.isApi(type);
             if (isApi || isIn(GENERAL, type)) {
-                return isApi;
+                return isApi && counts.test(type, method);
             }
             boolean isFollowed = follow(type, method);
             if (type.isSealed()) {
@@ -173,7 +184,11 @@ public final class LoaderInspector {
                     && ((isOwn(type) && Modifier.isAbstract(type.getModifiers()))
                             || supertypes(type)
                                     .flatMap(each -> Stream.of(each.getDeclaredFields()))
-                                    .anyMatch(field -> DatabaseTypes.isApi(field.getType())));
+                                    .anyMatch(this::holdsApi));
+        }
+
+        private boolean holdsApi(Field field) {
+            return DatabaseTypes.isApi(field.getType()) && counts.test(field.getType(), "");
         }
 
         /** A lambda has no class file. For a proxy or a library's bean, the bean's dependencies decide. */
@@ -186,7 +201,7 @@ public final class LoaderInspector {
         /** The delegate of a decorator need not be a bean. */
         private boolean hidesCode(Field field) {
             return isDeferred(field.getGenericType())
-                    || DatabaseTypes.isApi(field.getType())
+                    || holdsApi(field)
                     || DEFERRED.matcher(Arrays.toString(field.getAnnotations())).find()
                     || (field.getType().isInterface() && field.getType().isAssignableFrom(field.getDeclaringClass()))
                     || isQueryingFunction(field.getType());

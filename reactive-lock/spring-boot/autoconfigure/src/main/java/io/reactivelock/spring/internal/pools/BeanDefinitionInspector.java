@@ -84,12 +84,18 @@ public final class BeanDefinitionInspector {
 
     /** Returns whether Spring injects a type into a bean, also inside a provider or a collection. */
     public static boolean injects(ConfigurableListableBeanFactory beans, String name, Predicate<Class<?>> wanted) {
+        return injectedTypes(beans, name).stream().anyMatch(wanted);
+    }
+
+    /** Returns the types of a bean's injection points, with their type arguments and component types. */
+    public static List<Class<?>> injectedTypes(ConfigurableListableBeanFactory beans, String name) {
         return read(
                         beans,
                         name,
                         type -> injected(type, factoryMethod(beans, name)).stream()
-                                .anyMatch(point -> mentions(ResolvableType.forType(point), wanted)))
-                .orElse(false);
+                                .flatMap(point -> mentioned(ResolvableType.forType(point)))
+                                .toList())
+                .orElse(List.of());
     }
 
     private static List<Type> injected(Class<?> bean, @Nullable Method factory) {
@@ -108,10 +114,9 @@ public final class BeanDefinitionInspector {
                 .anyMatch(one -> INJECTING.contains(one.annotationType().getSimpleName()));
     }
 
-    private static boolean mentions(ResolvableType point, Predicate<Class<?>> wanted) {
+    private static Stream<Class<?>> mentioned(ResolvableType point) {
         return Stream.concat(Stream.of(point, point.getComponentType()), Stream.of(point.getGenerics()))
-                .map(ResolvableType::toClass)
-                .anyMatch(wanted);
+                .map(ResolvableType::toClass);
     }
 
     /** Returns whether other beans depend on a bean's concrete class, which rules out a JDK proxy. */

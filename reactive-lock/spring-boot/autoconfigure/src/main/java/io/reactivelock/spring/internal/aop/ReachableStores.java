@@ -1,0 +1,178 @@
+package io.reactivelock.spring.internal.aop;
+
+import io.reactivelock.shared.internal.bytecode.LoaderInspector;
+import io.reactivelock.spring.internal.LockUse;
+import io.reactivelock.spring.internal.pools.BeanDefinitionInspector;
+import java.lang.reflect.AnnotatedElement;
+import java.lang.reflect.Method;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiPredicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.config.ConfigurableListableBeanFactory;
+import org.springframework.core.ResolvableType;
+import org.springframework.core.annotation.AnnotatedElementUtils;
+import org.springframework.data.repository.Repository;
+import org.springframework.util.ClassUtils;
+import org.springframework.util.ReflectionUtils;
+
+/**
+ * Finds the stores that a bean depends on, directly or not, and tells whether a method can use them. It follows declared
+ * types too, because Spring records no dependency for a provider or a lazy bean. Creates no beans. Not thread-safe.
+ */
+final class ReachableStores {
+    private static final Pattern DOCUMENT_STORE = Pattern.compile("org\\.springframework\\.data\\.(redis|mongodb)\\.");
+    private static final Pattern NO_SQL = Pattern.compile("\\b(redis|redisson|lettuce|mongodb|dynamodb|azure)\\.");
+    private static final Pattern READ = Pattern.compile("find|read|get|query|search|stream|count|exists");
+
+    private final ConfigurableListableBeanFactory beans;
+    private final Set<String> ends;
+    private final Map<String, Class<?>> types = new HashMap<>();
+    private final Map<String, List<String>> dependencies = new HashMap<>();
+
+    /** @param ends the beans whose own dependencies do not count, such as pools */
+    ReachableStores(ConfigurableListableBeanFactory beans, Set<String> ends) {
+        this.beans = beans;
+        this.ends = ends;
+        for (String bean : beans.getBeanNamesForType(Object.class, true, false)) {
+            Class<?> type = beans.containsSingleton(bean)
+                    ? AutoProxyUtils.determineTargetClass(beans, bean)
+                    : beans.getType(bean, false);
+            if (type != null) {
+                types.put(bean, ClassUtils.getUserClass(type));
+            }
+        }
+    }
+
+    /** Returns a bean and all that it depends on. */
+    Set<String> from(String bean) {
+        Set<String> reached = new TreeSet<>();
+        collect(bean, reached);
+        return reached;
+    }
+
+    private void collect(String bean, Set<String> reached) {
+        if (reached.add(bean)) {
+            dependencies.computeIfAbsent(bean, this::dependenciesOf).forEach(next -> collect(next, reached));
+        }
+    }
+
+    /** Stops at the library's own beans, through which every user of a lock reaches the lock store. */
+    private List<String> dependenciesOf(String bean) {
+        if (ends.contains(bean) || isDocumentRepository(bean) || isOfStarter(bean)) {
+            return List.of();
+        }
+        List<String> found = new ArrayList<>(List.of(beans.getDependenciesForBean(bean)));
+        String[] initializers = beans.containsBeanDefinition(bean)
+                ? beans.getMergedBeanDefinition(bean).getDependsOn()
+                : null;
+        if (initializers != null) {
+            found.removeAll(List.of(initializers)); // Boot orders each database client after all migrations
+        }
+        for (Class<?> injected : declaredBy(bean)) {
+            types.forEach((other, type) -> {
+                if (injected.isAssignableFrom(type) && !injected.getName().startsWith("java.")) {
+                    found.add(other);
+                }
+            });
+        }
+        return found;
+    }
+
+    /** Spring's own beans declare every optional collaborator, so the recorded ones count once such a bean exists. */
+    private List<Class<?>> declaredBy(String bean) {
+        return beans.containsSingleton(bean) && LockUse.definer(beans, bean).startsWith("org.springframework.")
+                ? List.of()
+                : BeanDefinitionInspector.injectedTypes(beans, bean);
+    }
+
+    /**
+     * Returns whether a bean may lead anywhere, as a bean of a parent context, a test's mock, the product of a lazy
+     * factory, or a bean that looks others up.
+     */
+    boolean isOpaque(String bean) {
+        if (!types.containsKey(bean)) {
+            return beans.containsBean(bean);
+        }
+        return typeOf(bean).getName().contains("$MockitoMock$")
+                || (!beans.containsSingleton(bean) && beans.isFactoryBean(bean) && !isDocumentRepository(bean))
+                || (!isOfStarter(bean) && declaredBy(bean).stream().anyMatch(BeanFactory.class::isAssignableFrom));
+    }
+
+    /** Returns whether a bean is a Spring Data repository on Redis or MongoDB whose entity has no {@code @Version}. */
+    boolean isUnversionedRepository(String bean) {
+        if (!isDocumentRepository(bean)) {
+            return false;
+        }
+        Class<?> entity = ResolvableType.forClass(Repository.class, typeOf(bean))
+                .getGeneric()
+                .toClass();
+        List<AnnotatedElement> members = new ArrayList<>(List.of(entity.getMethods()));
+        ReflectionUtils.doWithFields(entity, members::add);
+        return members.stream()
+                .noneMatch(
+                        each -> AnnotatedElementUtils.isAnnotated(each, "org.springframework.data.annotation.Version"));
+    }
+
+    private boolean isDocumentRepository(String bean) {
+        Class<?> factory =
+                types.containsKey(bean) ? beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + bean, false) : null;
+        return Stream.<Class<?>>iterate(factory, type -> type != null, Class::getSuperclass)
+                .map(Class::getName)
+                .anyMatch(name -> DOCUMENT_STORE.matcher(name).lookingAt() && name.endsWith("RepositoryFactoryBean"));
+    }
+
+    /** Returns whether a method can use any of these pools. The SQL is not visible, so a read counts too. */
+    boolean mayUse(String bean, Method method, List<String> pools) {
+        List<Class<?>> repositories = from(bean).stream()
+                .filter(this::isDocumentRepository)
+                .<Class<?>>map(this::typeOf)
+                .toList();
+        return mayReach(
+                bean,
+                method,
+                pools,
+                (api, _) -> !repositories.contains(api)
+                        && !NO_SQL.matcher(api.getName()).find());
+    }
+
+    /** Returns whether a method can call more than the finders of a repository. */
+    boolean mayWrite(String bean, Method method, String repository) {
+        Class<?> type = typeOf(repository);
+        return !Stream.of(type.getMethods()).map(Method::getName).allMatch(ReachableStores::isRead)
+                && mayReach(
+                        bean,
+                        method,
+                        List.of(repository),
+                        (api, called) -> api.isAssignableFrom(type) && !isRead(called));
+    }
+
+    /** The signature is empty for the access to a field. */
+    private static boolean isRead(String signature) {
+        return signature.isEmpty() || READ.matcher(signature).lookingAt();
+    }
+
+    private boolean mayReach(String bean, Method method, List<String> stores, BiPredicate<Class<?>, String> counts) {
+        Map<Class<?>, Boolean> users = new HashMap<>();
+        from(bean)
+                .forEach(each ->
+                        users.merge(typeOf(each), !Collections.disjoint(from(each), stores), Boolean::logicalOr));
+        return new LoaderInspector(users, List.of(typeOf(bean))).mayUse(typeOf(bean), method, counts);
+    }
+
+    private boolean isOfStarter(String bean) {
+        return LockUse.definer(beans, bean).matches("io\\.reactivelock\\.spring\\..*AutoConfiguration.*");
+    }
+
+    private Class<?> typeOf(String bean) {
+        return types.getOrDefault(bean, Object.class);
+    }
+}
