@@ -16,6 +16,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.locking.GrantRetry;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.operate.LockReporter;
+import io.reactivelock.shared.internal.Standby;
 import io.reactivelock.spi.ListedLock;
 import java.time.Duration;
 import java.util.Optional;
@@ -170,7 +171,9 @@ final class Job {
         if (tryOnce) {
             return inbox.await(locks.tryAcquire(request));
         }
-        Mono<Lease> attempt = locks.acquire(request).onErrorComplete(LockTimeoutException.class);
+        Mono<Lease> attempt = locks.acquire(request)
+                .contextWrite(Standby.on(request.name())) // the command reports a timeout itself
+                .onErrorComplete(LockTimeoutException.class);
         return inbox.await(options.waitsForever() ? attempt.repeat().next() : attempt);
     }
 

@@ -20,6 +20,7 @@ final class ClientRuntime {
     final TokenFloors floors;
     final WaiterLimit waiterLimit;
     final Observation observation;
+    final TimeoutWarnings timeouts;
     final PendingWork pendingWork = new PendingWork();
 
     /** The held leases that outlast the closing of the client. (C13) */
@@ -44,6 +45,7 @@ final class ClientRuntime {
         backOff = new BackOff(options.minBackOff(), options.maxBackOff(), random);
         waiterLimit = new WaiterLimit(options.maxWaiters());
         observation = new Observation(options.observer(), clock);
+        timeouts = new TimeoutWarnings(clock::nanos);
     }
 
     /** Returns true to the first caller. No waiter gets a lease afterwards. */

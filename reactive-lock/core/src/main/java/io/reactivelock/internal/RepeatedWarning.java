@@ -1,5 +1,6 @@
 package io.reactivelock.internal;
 
+import io.reactivelock.LockTimeoutException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import reactor.util.Logger;
@@ -42,7 +43,9 @@ final class RepeatedWarning {
             loggedAt = now;
             suppressed = 0;
         }
-        if (before < 0) {
+        if (before < 0 && reason instanceof LockTimeoutException) { // its stack trace shows only the timer
+            logger.warn("{}: {}", message, reason.getMessage());
+        } else if (before < 0) {
             logger.warn(message, reason);
         } else {
             logger.warn("{}: {} ({} more since the last warning)", message, reason.toString(), before);
