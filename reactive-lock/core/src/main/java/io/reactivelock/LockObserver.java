@@ -82,7 +82,8 @@ public interface LockObserver {
     /**
      * A job of {@code LockedJob.every} or {@code oncePerPeriod}. Its times cover all instances if the store has notes. The
      * methods do not block: they return what this instance knows, and refresh that in the background at most every ten
-     * seconds. Both times are empty until they are known, and after the schedule has ended.
+     * seconds. Both times are empty until they are known, and after the schedule has ended. A job whose caller names the
+     * period has no times, and its group as its name.
      */
     interface ObservedJob {
         /** {@return the job's lock name} */
@@ -102,12 +103,14 @@ public interface LockObserver {
     enum JobOutcome {
         /** The work completed. */
         SUCCEEDED,
-        /** The work failed, was cancelled, or lost its lease. */
+        /** The work failed, was cancelled, or lost its lease, and its period has no attempt left. */
         FAILED,
         /** The work was not needed or not allowed, for example because the period had run or the lock was held. */
         SKIPPED,
         /** The trigger failed or was cancelled before the work started. Another instance may have run the job. */
-        MISSED
+        MISSED,
+        /** The work did not complete, but the job has {@code attempts} left, so its period can start again. */
+        RETRYING
     }
 
     /**

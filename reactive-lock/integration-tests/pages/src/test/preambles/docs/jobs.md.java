@@ -8,6 +8,7 @@ import io.reactivelock.recipes.*;
 import io.reactivelock.spring.*;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.Optional;
 import javax.sql.DataSource;
 import org.reactivestreams.Publisher;
@@ -20,6 +21,7 @@ abstract class Preamble {
     LockClient locks;
     Orders orders;
     LockedJob report;
+    LocalDate today;
     R2dbcFencingGuard guard;
 
     abstract Mono<Void> saveReport(Connection connection);
@@ -39,4 +41,6 @@ interface Orders {
     Mono<Void> report();
 
     Mono<Void> bill();
+
+    Mono<Void> bill(String tenant, LocalDate day);
 }

@@ -7,6 +7,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.operate.ClientInfo;
 import io.reactivelock.operate.LockOperations;
 import io.reactivelock.recipes.JobRun;
+import io.reactivelock.recipes.internal.JobState;
 import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.spi.ListedHold;
 import io.reactivelock.spi.ListedLock;
@@ -80,20 +81,33 @@ final class LockText {
         return field("fence", state + " (" + Terminal.safe(resource) + ")");
     }
 
-    static List<String> runLines(JobRun run) {
+    static List<String> runLines(JobState job) {
+        JobRun run = job.lastRun();
         String end = run.duration() == null ? " (still running, or killed)" : " after " + time(run.duration());
         return List.of(
                 field("last run", run.outcome() + end),
                 field("  started", run.started().toString()),
-                field("  on", Terminal.safe(run.instance())));
+                field("  on", Terminal.safe(run.instance())),
+                field("  attempt", job.attempt() + outlook(job)));
     }
 
-    static Map<String, @Nullable Object> runFields(JobRun run) {
+    private static String outlook(JobState job) {
+        if (job.nextAttempt() != null) {
+            return (job.lastRun().duration() == null ? "; unless it completes, its" : "; its")
+                    + " period is repeated from " + job.nextAttempt() + ", until the next one begins";
+        }
+        return job.lastRun().outcome() == JobRun.Outcome.SUCCEEDED ? "" : ", the last one; its period is not repeated";
+    }
+
+    static Map<String, @Nullable Object> runFields(JobState job) {
+        JobRun run = job.lastRun();
         Map<String, @Nullable Object> fields = new LinkedHashMap<>();
         fields.put("instance", run.instance());
         fields.put("started", run.started());
         fields.put("outcome", run.outcome());
         fields.put("durationMillis", millis(run.duration()));
+        fields.put("attempt", job.attempt());
+        fields.put("nextAttempt", job.nextAttempt());
         return fields;
     }
 

@@ -7,8 +7,7 @@ import io.reactivelock.command.terminal.ExitCode;
 import io.reactivelock.command.terminal.JsonLines;
 import io.reactivelock.command.terminal.Terminal;
 import io.reactivelock.operate.LockOperations;
-import io.reactivelock.recipes.JobRun;
-import io.reactivelock.recipes.internal.LastRun;
+import io.reactivelock.recipes.internal.JobState;
 import io.reactivelock.spi.ListedLock;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +44,7 @@ final class ShowCommand implements Command {
         LockText text = new LockText(operations);
         boolean held = false;
         List<FoundLock> entries = FoundLock.named(operations, name).toStream().toList();
-        Optional<JobRun> lastRun = lastRun(name, stores, terminal);
+        Optional<JobState> lastRun = lastRun(name, stores, terminal);
         boolean isIdleJob = entries.isEmpty() && lastRun.isPresent();
         if (isIdleJob) {
             entries = List.of(new FoundLock(operations, false, new ListedLock(name, 1, List.of(), 0, List.of())));
@@ -77,11 +76,10 @@ final class ShowCommand implements Command {
     }
 
     /** An operator may be allowed to read locks but not notes, so a failure does not end the command. */
-    private static Optional<JobRun> lastRun(String name, Stores stores, Terminal terminal) {
+    private static Optional<JobState> lastRun(String name, Stores stores, Terminal terminal) {
         return Mono.justOrEmpty(stores.backend().notes())
-                .flatMap(notes -> notes.read(name))
+                .flatMap(notes -> JobState.read(notes, name))
                 .timeout(LockRequest.of(name).waitTime())
-                .mapNotNull(LastRun::parse)
                 .doOnError(e -> terminal.say("the last run is unknown: " + stores.describe(e)))
                 .onErrorComplete()
                 .blockOptional();

@@ -33,6 +33,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.FutureTask;
@@ -143,7 +144,7 @@ class OperatorCommandsTest {
 
         Call show = new Call("", "show", name);
         assertThat(show.code()).isEqualTo(ExitCode.NO);
-        assertThat(show.out()).contains("last run   FAILED after", started, "pod\\u{001b}3");
+        assertThat(show.out()).contains("last run   FAILED after", started, "pod\\u{001b}3", "is not repeated");
         Call withGuard = new Call("", "show", "--fence", REDIS.server().uri(), name);
         assertThat(withGuard.code()).isEqualTo(ExitCode.NO);
         assertThat(withGuard.out()).as("the fence of a free lock is not read").isEqualTo(show.out());
@@ -151,6 +152,21 @@ class OperatorCommandsTest {
         Call json = new Call("", "show", "--json", name);
         assertThat(json.code()).isZero();
         assertThat(json.out()).contains("\"started\":\"" + started + "\",\"outcome\":\"FAILED\"");
+    }
+
+    @Test
+    @DisplayName("I16: show says from when a failed run is repeated")
+    void showPrintsTheNextAttemptOfAJob() {
+        LockClient locks = LockClient.create(RedisLockBackend.create(client));
+        LockedJob.create(locks, LockRequest.of(name).waitTime(PATIENCE), "pod")
+                .attempts(2)
+                .oncePer(LocalDate.of(2027, 1, 1), lease -> Mono.error(new IllegalStateException("as planned")))
+                .onErrorComplete()
+                .block(PATIENCE);
+        locks.close().block(PATIENCE);
+
+        assertThat(new Call("", "show", name).out()).contains("FAILED after", "1; its period is repeated from 2");
+        assertThat(new Call("", "show", "--json", name).out()).contains("\"attempt\":1,\"nextAttempt\":\"2");
     }
 
     @Test

@@ -31,8 +31,8 @@ final class JobSchedule {
         this.locks = locks;
     }
 
-    ScheduledJob job(String instance) {
-        return ScheduledJob.every(locks, request, periods, instance, hold);
+    ScheduledJob job(ScheduledJob.Host host, int attempts) {
+        return ScheduledJob.every(locks, request, periods, host, attempts, hold);
     }
 
     /**
@@ -46,11 +46,6 @@ final class JobSchedule {
         }
         Duration left = hold.minusMillis(Math.max(0, now() - due));
         return left.isNegative() || left.isZero() ? request : request.holdAtLeast(left);
-    }
-
-    /** Emits the latest due time if the job has missed it. */
-    Mono<Long> missed(ScheduledJob job) {
-        return job.needsCatchUp().filter(isMissed -> isMissed).map(missed -> periods.startOf(now()));
     }
 
     /** Waits for the next due time and emits it. Times that have passed are skipped. */

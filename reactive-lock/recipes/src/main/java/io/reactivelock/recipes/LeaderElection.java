@@ -12,6 +12,7 @@ import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.locking.RolledBackWrites;
 import io.reactivelock.recipes.internal.Notes;
+import io.reactivelock.recipes.internal.RepeatedFailure;
 import io.reactivelock.shared.internal.Standby;
 import io.reactivelock.shared.internal.Texts;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import java.util.Objects;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -52,17 +54,21 @@ public final class LeaderElection {
     /** The shortest lifetime of a note, used to remove it. */
     private static final Duration GONE = Duration.ofMillis(1);
 
+    private static final Duration APPLICATION_KEPT = Duration.ofDays(400);
+
     private static final Logger LOG = Loggers.getLogger(LeaderElection.class);
 
     private final LockClient locks;
     private final String instance;
+    private final String application;
     private final @Nullable FencingGuard guard;
     private final Scheduler timer;
     private final Notes notes;
 
-    private LeaderElection(LockClient locks, String instance, @Nullable FencingGuard guard) {
+    private LeaderElection(LockClient locks, String instance, String application, @Nullable FencingGuard guard) {
         this.locks = locks;
         this.instance = instance;
+        this.application = application;
         this.guard = guard;
         this.timer = locks.options().scheduler().orElseGet(Schedulers::parallel);
         this.notes = new Notes(locks, timer);
@@ -79,7 +85,7 @@ public final class LeaderElection {
      */
     public static LeaderElection create(LockClient locks, String instance) {
         Objects.requireNonNull(locks, "locks");
-        return new LeaderElection(locks, Notes.requireInstance(instance), null);
+        return new LeaderElection(locks, Notes.requireInstance(instance), "", null);
     }
 
     /**
@@ -90,7 +96,18 @@ public final class LeaderElection {
      * @return a changed copy
      */
     public LeaderElection guard(FencingGuard value) {
-        return new LeaderElection(locks, instance, Objects.requireNonNull(value, "guard"));
+        return new LeaderElection(locks, instance, application, Objects.requireNonNull(value, "guard"));
+    }
+
+    /**
+     * Names the application, so that two applications cannot share an election unnoticed. One lease time after it has
+     * joined, a candidate logs an error if an application with another name leads. It stays a candidate.
+     *
+     * @param name the name that all instances of the application share
+     * @return a changed copy
+     */
+    public LeaderElection application(String name) {
+        return new LeaderElection(locks, instance, Texts.excerpt(name.strip()), guard);
     }
 
     /**
@@ -124,13 +141,34 @@ public final class LeaderElection {
         Objects.requireNonNull(work, "work");
         Function<Lease, Flux<T>> inTerm = term -> withNote(request, term, work);
         LockRequest terms = request.nonReentrant();
-        return (guard == null ? locks.<T>withLockMany(terms, inTerm) : guard.<T>withLockMany(locks, terms, inTerm))
+        Flux<T> candidacy = (guard == null
+                        ? locks.<T>withLockMany(terms, inTerm)
+                        : guard.<T>withLockMany(locks, terms, inTerm))
                 .contextWrite(Standby.on(request.name()))
                 .retryWhen(Retry.from(ends -> {
                     Setbacks setbacks = new Setbacks(request);
                     return ends.concatMap(end -> setbacks.beforeNextCampaign(end.failure()))
                             .onErrorStop(); // G11: a skipped failure would leave the election without an end
                 }));
+        return application.isEmpty()
+                ? candidacy
+                : Flux.using(() -> verifyLeader(request).subscribe(), _ -> candidacy, Disposable::dispose);
+    }
+
+    /** Compares the tokens, because a leader without an application name leaves its predecessor's note. */
+    private Mono<?> verifyLeader(LockRequest request) {
+        return Mono.delay(request.leaseTime(), timer)
+                .flatMap(_ -> locks.notes().isEmpty() ? Mono.empty() : notes.read(applicationNote(request)))
+                .filter(note -> !note.text().equals(application))
+                .filterWhen(note -> leader(request).map(leader -> leader.token() == note.token()))
+                .doOnNext(note -> LOG.error("Election '" + request.name() + "' is led by the application "
+                        + Texts.quoted(note.text()) + ", so '" + application + "' does not run its work; rename the"
+                        + " election in one of them, or give them one application name if they share it"))
+                .onErrorComplete(); // the campaign reports a failure of the store
+    }
+
+    private static LockRequest applicationNote(LockRequest election) {
+        return Notes.prefixed("reactive-lock:application:", election);
     }
 
     /**
@@ -196,6 +234,10 @@ public final class LeaderElection {
             LockRequest request, Lease term, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         Duration kept = request.leaseTime();
         long token = term.token().value();
+        if (!application.isEmpty()) {
+            notes.leave(applicationNote(request), token, application, APPLICATION_KEPT)
+                    .subscribe();
+        }
         Flux<?> refreshes = notes.leave(request, token, instance, kept)
                 .repeatWhen(written -> written.delayElements(kept.dividedBy(NOTES_PER_LEASE_TIME), timer))
                 .takeUntilOther(term.lost());

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.recipes.internal.RepeatedFailure;
 import java.lang.reflect.Proxy;
 import java.time.Duration;
 import java.util.ArrayList;

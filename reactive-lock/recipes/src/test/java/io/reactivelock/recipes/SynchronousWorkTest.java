@@ -52,8 +52,9 @@ class SynchronousWorkTest {
 
     @Test
     void inAnAnnotatedJob() {
-        ScheduledJob.Host host = new ScheduledJob.Host("pod", () -> false, e -> false);
-        ScheduledJob schedule = ScheduledJob.annotated(locks, REQUEST, new FixedPeriods(Duration.ofHours(1)), host);
+        ScheduledJob.Host host = new ScheduledJob.Host("", "pod", () -> false, e -> false);
+        ScheduledJob schedule =
+                ScheduledJob.annotated(locks, REQUEST, new FixedPeriods(Duration.ofHours(1)), host, 1, false);
         TestLogger log = new TestLogger();
         JobMethod job = new JobMethod("Reports.run", log, schedule, new RunningCalls());
 

@@ -12,18 +12,25 @@ import org.jspecify.annotations.Nullable;
 
 /** The meters of one scheduled job. Thread-safe. */
 final class JobMeters {
+    private final Meters meters;
+    private final String name;
     private final Map<JobOutcome, Counter> runs;
 
     /** A gauge cannot be registered twice, so it follows the latest schedule with its name. */
     private volatile @Nullable ObservedJob job;
 
     JobMeters(Meters meters, String name) {
+        this.meters = meters;
+        this.name = name;
         runs = Meters.each(JobOutcome.class, outcome -> meters.counter(LockMeterDocumentation.JOB_RUNS, name, outcome));
-        meters.gauge(LockMeterDocumentation.JOB_LAST_SUCCESS, () -> epochSeconds(ObservedJob::lastSuccess), name);
-        meters.gauge(LockMeterDocumentation.JOB_DUE, () -> epochSeconds(ObservedJob::due), name);
     }
 
-    void follow(ObservedJob scheduled) {
+    /** A job whose caller names the period is never scheduled, so it has no gauges. */
+    synchronized void follow(ObservedJob scheduled) {
+        if (job == null) {
+            meters.gauge(LockMeterDocumentation.JOB_LAST_SUCCESS, () -> epochSeconds(ObservedJob::lastSuccess), name);
+            meters.gauge(LockMeterDocumentation.JOB_DUE, () -> epochSeconds(ObservedJob::due), name);
+        }
         job = scheduled;
         epochSeconds(ObservedJob::due); // starts to read the store, so that the first scrape has a value
     }

@@ -36,7 +36,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Runs a job in virtual time, scrapes its pods every minute, and lets Prometheus evaluate the shipped rules. */
 @Tag("nightly")
-@DisplayName("I15: the alert for an overdue job")
+@DisplayName("I15: the alerts for overdue and failed jobs")
 class JobAlertTest {
     @RegisterExtension
     static final PromtoolExtension PROMTOOL = new PromtoolExtension();
@@ -56,6 +56,7 @@ class JobAlertTest {
 
     private Mono<?> work = Mono.empty();
     private boolean isTriggered = true;
+    private int attempts = 1;
     private int started;
 
     @TempDir
@@ -129,6 +130,22 @@ class JobAlertTest {
         assertFires(minute -> false);
     }
 
+    @Test
+    void reportsAFailureOnlyAfterTheLastAttempt() throws Exception {
+        attempts = 5;
+        restartAll();
+        runUntil(59);
+        work = Mono.error(new IllegalStateException("as planned"));
+        runUntil(63);
+        work = Mono.empty();
+        runUntil(119);
+        work = Mono.error(new IllegalStateException("as planned"));
+        runUntil(150);
+        work = Mono.empty();
+
+        assertFires("ReactiveLockJobFailed", minute -> minute >= 133 && minute < 157);
+    }
+
     private void restartAll() {
         pods.clear();
         while (pods.size() < 3) {
@@ -147,11 +164,13 @@ class JobAlertTest {
                 LockClientOptions.defaults().scheduler(pod.threads()).observer(LockMetrics.create(pod.registry())));
         if (isTriggered) {
             LockedJob.create(locks, REQUEST, pod.name())
+                    .attempts(attempts)
                     .every(HOUR, lease -> work)
                     .subscribe();
         } else {
-            ScheduledJob.Host host = new ScheduledJob.Host(pod.name(), () -> false, failure -> false);
-            ScheduledJob.annotated(locks, REQUEST, new FixedPeriods(HOUR), host).register();
+            ScheduledJob.Host host = new ScheduledJob.Host("", pod.name(), () -> false, failure -> false);
+            ScheduledJob.annotated(locks, REQUEST, new FixedPeriods(HOUR), host, 1, false)
+                    .register();
         }
         pods.add(pod);
     }
@@ -184,8 +203,12 @@ class JobAlertTest {
         });
     }
 
-    /** Checks the alert at every minute of the scenario. */
     private void assertFires(IntPredicate atMinute) throws IOException, InterruptedException {
+        assertFires("ReactiveLockJobOverdue", atMinute);
+    }
+
+    /** Checks the alert at every minute of the scenario. */
+    private void assertFires(String alert, IntPredicate atMinute) throws IOException, InterruptedException {
         runUntil(MINUTES);
         assertThat(series).isNotEmpty();
         List<?> input = series.entrySet().stream()
@@ -195,7 +218,7 @@ class JobAlertTest {
         List<?> expected = IntStream.range(0, MINUTES)
                 .mapToObj(minute -> Map.of(
                         "expr",
-                        "count by (name) (ALERTS{alertname=\"ReactiveLockJobOverdue\",alertstate=\"firing\"})",
+                        "count by (name) (ALERTS{alertname=\"" + alert + "\",alertstate=\"firing\"})",
                         "eval_time",
                         minute + "m",
                         "exp_samples",

@@ -15,6 +15,7 @@ import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testkit.LockFault;
 import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,24 @@ class JobMetersTest {
                         .counter()
                         .count())
                 .containsExactly(3.0, 1.0, 4.0, 2.0);
+    }
+
+    @Test
+    void countsJobsWithGivenPeriodsByTheirGroupAndWithoutGauges() {
+        LockClient locks = LockClient.create(
+                store, LockClientOptions.defaults().scheduler(time).observer(metrics));
+        for (String tenant : List.of("a", "b")) {
+            LockedJob.create(locks, LockRequest.of("bill:" + tenant), "pod")
+                    .oncePer(LocalDate.of(2027, 1, 1), lease -> Mono.empty())
+                    .block(Duration.ZERO);
+        }
+
+        assertThat(registry.get("reactive.lock.job.runs")
+                        .tags("name", "bill", "outcome", "succeeded")
+                        .counter()
+                        .count())
+                .isEqualTo(2);
+        assertThat(registry.find("reactive.lock.job.due").gauges()).isEmpty();
     }
 
     @Test

@@ -174,7 +174,7 @@ class MonitoringTest {
     @Test
     @DisplayName("warn of long waits, lost leases and refused writes")
     void warnOfLongWaitsLostLeasesAndRefusedWrites() throws IOException {
-        assertThat(alertExpressions()).hasSize(5);
+        assertThat(alertExpressions()).hasSize(6);
         assertThat(Files.readString(ALERTS))
                 .contains("ReactiveLockWaitTooLong", "ReactiveLockLeaseLost", "FencingGuardStaleWrite");
     }

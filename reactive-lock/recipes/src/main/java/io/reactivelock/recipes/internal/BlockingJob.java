@@ -116,7 +116,10 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
     }
 
     private Result attemptUntilDecided(JobTrigger trigger) throws E {
-        do {
+        if (job.schedule().hasGivenPeriod()) {
+            await(trigger.skipIfRecorded());
+        }
+        while (trigger.isPending()) {
             Result result = attemptOnce(trigger);
             if (result.status() == Status.RAN || result.status() == Status.SKIPPED) {
                 return result;
@@ -124,8 +127,8 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
             if (trigger.needsRetry() && rescheduler.tryReschedule(trigger)) {
                 return Result.of(Status.RESCHEDULED);
             }
-            pauseOrSkip(trigger);
-        } while (trigger.isPending());
+            await(trigger.afterAttempt());
+        }
         return Result.of(Status.SKIPPED);
     }
 
@@ -140,10 +143,10 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
         }
     }
 
-    /** Waits until the next attempt is due. If the call is skipped instead, the trigger is no longer pending. */
-    private void pauseOrSkip(JobTrigger trigger) {
+    /** Waits until an attempt is due. If the call is skipped instead, the trigger is no longer pending. */
+    private void await(Mono<Void> step) {
         try {
-            BlockingCalls.await(trigger.afterAttempt());
+            BlockingCalls.await(step);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             throw new CancellationException("interrupted while waiting for lock '"
@@ -158,14 +161,17 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
      * @param work calls the method, and returns its value if it has one
      */
     public static <E extends Throwable> Result runIfClaimed(
-            JobMethod job, Mono<Boolean> claim, ThreadLeases.Call<Optional<Object>, E> work) throws E {
+            JobMethod job, JobTrigger trigger, Mono<Boolean> claim, ThreadLeases.Call<Optional<Object>, E> work)
+            throws E {
         if (!BlockingCalls.awaitUninterruptibly(claim).orElseThrow()) {
             return Result.of(Status.SKIPPED);
         }
         try {
-            return new Result(Status.RAN, work.run().orElse(null));
+            Result result = new Result(Status.RAN, work.run().orElse(null));
+            BlockingCalls.awaitUninterruptibly(trigger.finish());
+            return result;
         } catch (Throwable e) {
-            job.warnOfUnfinishedRun(e);
+            job.warnOfUnfinishedRun(trigger, e);
             throw e;
         }
     }

@@ -75,7 +75,7 @@ final class JobStatus implements LockObserver.ObservedJob {
 
     @Override
     public String name() {
-        return request.name();
+        return periods instanceof GivenPeriod ? request.group() : request.name(); // there can be very many names
     }
 
     @Override

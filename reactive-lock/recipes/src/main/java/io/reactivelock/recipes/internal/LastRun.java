@@ -58,13 +58,22 @@ public final class LastRun {
         return failure instanceof LeaseLostException ? Outcome.LOST : Outcome.FAILED;
     }
 
-    /** Call it only under the job's lock, because a running job is unfinished too. */
-    void warnIfUnfinished(LockNote note) {
+    static boolean hasSucceeded(LockNote note) {
+        return note.text().startsWith(Outcome.SUCCEEDED + " ");
+    }
+
+    /**
+     * Call it only under the job's lock, because a running job is unfinished too.
+     *
+     * @param attempt the number of the attempt that is about to start
+     */
+    void warnIfUnfinished(LockNote note, int attempt) {
         Matcher text = TEXT.matcher(note.text());
         if (text.matches() && text.group(1).equals(Outcome.UNFINISHED.name())) {
             ScheduledJob.LOG.warn("Job '" + request.name() + "' never finished its previous run, which started at "
                     + note.since() + " on " + Texts.quoted(text.group(3))
-                    + ". That process was killed or lost the lock store, and the run is not repeated");
+                    + ". That process was killed or lost the lock store, and "
+                    + (attempt == 1 ? "the run is not repeated" : "attempt " + attempt + " repeats the run"));
         }
     }
 

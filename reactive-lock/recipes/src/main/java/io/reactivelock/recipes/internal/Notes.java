@@ -48,7 +48,7 @@ public final class Notes {
     }
 
     /** Names a further note of a lock. A long lock name is hashed, so that the result stays within the limit. */
-    static LockRequest prefixed(String prefix, LockRequest lock) {
+    public static LockRequest prefixed(String prefix, LockRequest lock) {
         byte[] name = lock.name().getBytes(StandardCharsets.UTF_8);
         boolean fits = prefix.length() + name.length <= MAX_NAME_BYTES;
         return lock.name(prefix + (fits ? lock.name() : UUID.nameUUIDFromBytes(name)));

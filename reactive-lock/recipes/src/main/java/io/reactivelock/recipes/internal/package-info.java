@@ -8,20 +8,23 @@
  *
  * <ul>
  *   <li>{@code ScheduledJob} is one job of either {@code JobKind}, and creates its triggers. Its {@code Periods}, which
- *       are {@code FixedPeriods} or {@code CronPeriods}, say to which period a trigger belongs.
+ *       are {@code FixedPeriods}, {@code CronPeriods} or a caller's {@code GivenPeriod}, say to which period a trigger
+ *       belongs. {@code ExtraTriggers} finds a period that needs a catch-up or a further attempt.
  *   <li>{@code ScheduledJob.run} drives a trigger for reactive work, and {@code BlockingJob} for blocking work.
  *       {@code JobMethod} adds what an annotated method needs: a name for the log, and a graceful shutdown.
- *   <li>{@code PeriodClaim} records the period in the lock store, and {@code Retries} repeat what fails, for as long
- *       as the {@code RetryWindow} is open.
- *   <li>{@code LastRun} and {@code JobStatus} report to operators. Like the claim, they use the store's {@code Notes}.
+ *   <li>{@code PeriodClaim} writes the {@code PeriodRecord} to the store, and {@code Retries} repeat what fails, for
+ *       as long as the {@code RetryWindow} is open.
+ *   <li>{@code LastRun} and {@code JobStatus} report to operators, whose tools read a {@code JobState}. Like the claim,
+ *       they use the store's {@code Notes}.
  * </ul>
  *
  * <h2>An ordinary run</h2>
  *
  * <p>Each instance's trigger tries the lock once. The one that gets it advances the fence, records the period, and runs
  * the work. The others find the lock held or the period recorded, and skip. A recorded period never runs again, so a
- * trigger can retry only what precedes its work. The exception is a method with a retry annotation, whose next call on
- * the same instance repeats a failed run.
+ * trigger can retry only what precedes its work. There are two exceptions. A job with attempts leaves its record open
+ * until a run completes, so that a later trigger on any instance can start the period again. And if a method has a retry
+ * annotation, its next call on the same instance repeats a failed run.
  *
  * <h2>An outage of the lock store</h2>
  *

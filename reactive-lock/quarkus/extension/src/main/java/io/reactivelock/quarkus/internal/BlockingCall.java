@@ -1,12 +1,16 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.BlockingJob;
 import io.reactivelock.recipes.internal.BlockingJob.Result;
 import io.reactivelock.recipes.internal.JobMethod;
 import io.reactivelock.shared.internal.tokens.JointRelease;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
@@ -51,7 +55,15 @@ record BlockingCall(
         CallLocks locks = names.get();
         boolean joinsTest = jta != null && jta.admit(method, locks);
         // The transaction of a test began before the lock, and never commits.
-        return (joinsTest ? new BlockingCall(method, client.unfenced(), jta, job, preparation) : this).run(locks, body);
+        Object value = (joinsTest ? new BlockingCall(method, client.unfenced(), jta, job, preparation) : this)
+                .run(locks, body);
+        return value == null && mayBeSkipped() && method.source().getReturnType() == Optional.class
+                ? Optional.empty()
+                : value;
+    }
+
+    private boolean mayBeSkipped() {
+        return job != null || method.locked().onBusy() == Locked.OnBusy.SKIP;
     }
 
     private @Nullable Object run(CallLocks locks, Callable<?> body) throws Exception {
@@ -60,21 +72,30 @@ record BlockingCall(
         }
         BlockingJob.Attempt<Exception> attempt = trigger -> client.tryWithLock(
                         trigger.limit(locks.request(0)),
-                        lease -> BlockingJob.runIfClaimed(job, trigger.claim(lease), () -> proceed(locks, body)))
+                        lease -> BlockingJob.runIfClaimed(
+                                job, trigger, trigger.claim(lease), () -> proceed(locks, body)))
                 .orElse(Result.of(Result.Status.LOCK_HELD));
         BlockingJob<Exception> call = new BlockingJob<>(job, attempt, BlockingJob.Rescheduler.NONE);
         return call.start().value();
     }
 
     private Optional<Object> lock(CallLocks locks, int index, JointRelease outer, Callable<?> body) throws Exception {
-        return client.withLock(locks.request(index), lease -> {
+        LockRequest request = locks.request(index);
+        BlockingLockClient.Work<Optional<Object>, Exception> work = lease -> {
             JointRelease releases = BlockingCalls.withInnermostLease(outer);
             try {
                 return locks.isLast(index) ? proceed(locks, body) : lock(locks, index + 1, releases, body);
             } finally {
                 releases.start();
             }
-        });
+        };
+        return switch (method.locked().onBusy()) {
+            case WAIT -> client.withLock(request, work);
+            case SKIP -> client.tryWithLock(request, work).flatMap(value -> value);
+            case FAIL ->
+                client.tryWithLock(request, work)
+                        .orElseThrow(() -> new LockTimeoutException(request.name(), Duration.ZERO, null));
+        };
     }
 
     private Optional<Object> proceed(CallLocks locks, Callable<?> body) throws Exception {

@@ -2,7 +2,9 @@ package io.reactivelock.quarkus.internal;
 
 import io.quarkus.arc.ClientProxy;
 import io.reactivelock.LockClient;
+import io.reactivelock.quarkus.Locked.OnBusy;
 import io.reactivelock.recipes.internal.JobMethod;
+import io.reactivelock.shared.internal.SingleTryLockClient;
 import io.reactivelock.shared.internal.framework.AnnotatedLocks;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
@@ -69,10 +71,23 @@ class LockedCalls {
         LockedMethod method = LockedMethod.of(source, settings.defaults);
         LockClient locks = ClientProxy.unwrap(client.get());
         validate(method, locks);
-        JobMethod job = method.locked().oncePerPeriod() ? jobs.register(method, locks) : null;
-        return LockedMethod.isReactive(source)
+        if (method.attributes().hasPeriod()) {
+            return new GivenPeriodCall(
+                    method,
+                    GivenPeriodCall.periodOf(method),
+                    jobs.withGivenPeriods(method, locks).andThen(job -> create(method, locks, job)));
+        }
+        return create(method, locks, method.locked().oncePerPeriod() ? jobs.register(method, locks) : null);
+    }
+
+    private Call create(LockedMethod method, LockClient locks, @Nullable JobMethod job) {
+        OnBusy onBusy = method.locked().onBusy();
+        return LockedMethod.isReactive(method.source())
                 ? UniCall.of(
-                        method, locks, method.locked().fenced() && sessions.isResolvable() ? sessions.get() : null, job)
+                        method,
+                        onBusy == OnBusy.WAIT ? locks : new SingleTryLockClient(locks, onBusy == OnBusy.FAIL),
+                        method.locked().fenced() && sessions.isResolvable() ? sessions.get() : null,
+                        job)
                 : BlockingCall.of(
                         method,
                         locks,
@@ -93,6 +108,7 @@ class LockedCalls {
             settings.requireCleanupAgeAbove(method.name(), method.options());
         }
         if (!method.locked().oncePerPeriod()
+                && method.locked().period().isEmpty()
                 && method.locked().holdAtLeast().isEmpty()
                 && LockedMethod.isScheduled(method.source())
                 && SchedulePeriods.hasCronOnEachInstance(method.source(), settings)) {

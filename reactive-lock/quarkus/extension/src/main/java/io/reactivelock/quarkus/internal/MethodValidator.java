@@ -97,6 +97,16 @@ final class MethodValidator {
         if (method.locked().oncePerPeriod()) {
             validateJob(method);
         }
+        if (method.attributes().hasPeriod()) {
+            GivenPeriodCall.periodOf(method);
+        }
+        if (method.attributes().hasPeriod() || method.locked().onBusy() == Locked.OnBusy.SKIP) {
+            require(
+                    source.getReturnType() == void.class
+                            || !source.getReturnType().isPrimitive(),
+                    "a skipped call returns null, which " + source.getReturnType()
+                            + " cannot be; return its wrapper type");
+        }
     }
 
     /** Without an SQL datasource, there is nothing to fence, so the annotation only locks. */

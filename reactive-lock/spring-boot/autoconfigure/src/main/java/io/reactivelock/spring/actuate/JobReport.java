@@ -2,9 +2,8 @@ package io.reactivelock.spring.actuate;
 
 import io.reactivelock.LockClient;
 import io.reactivelock.LockObserver.ObservedJob;
-import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.JobRun;
-import io.reactivelock.recipes.LockedJob;
+import io.reactivelock.recipes.internal.JobState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,12 +34,8 @@ final class JobReport {
             LockClient locks, List<ObservedJob> jobs, boolean showsInstances) {
         return Flux.fromIterable(jobs)
                 .flatMap(
-                        job -> lastRun(locks, job.name())
-                                .map(run -> new LocksEndpoint.RunDescriptor(
-                                        showsInstances ? run.instance() : SanitizableData.SANITIZED_VALUE,
-                                        run.started(),
-                                        run.outcome().name(),
-                                        run.duration()))
+                        job -> Mono.defer(() -> JobState.read(locks.notes().orElseThrow(), job.name()))
+                                .map(state -> describe(state, showsInstances))
                                 .singleOptional()
                                 .map(run -> Map.entry(job.name(), run))
                                 .doOnError(e -> LOG.debug("Could not read the last run of job '" + job.name() + "'", e))
@@ -52,7 +47,14 @@ final class JobReport {
                 .orElseThrow();
     }
 
-    private static Mono<JobRun> lastRun(LockClient locks, String name) {
-        return Mono.defer(LockedJob.create(locks, LockRequest.of(name), "actuator")::lastRun);
+    private static LocksEndpoint.RunDescriptor describe(JobState state, boolean showsInstances) {
+        JobRun run = state.lastRun();
+        return new LocksEndpoint.RunDescriptor(
+                showsInstances ? run.instance() : SanitizableData.SANITIZED_VALUE,
+                run.started(),
+                run.outcome().name(),
+                run.duration(),
+                state.attempt(),
+                state.nextAttempt());
     }
 }

@@ -14,6 +14,7 @@ import io.reactivelock.spi.LockNotes;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.security.Principal;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -127,6 +128,23 @@ class LocksEndpointWebExtensionTest {
         assertThat(readJob(Show.NEVER))
                 .extracting("name", "lastRun.instance", "lastRun.outcome")
                 .containsExactly("******", "******", "SUCCEEDED");
+        schedule.dispose();
+    }
+
+    @Test
+    void showsWhenAFailedRunIsRepeated() {
+        LockedJob job = LockedJob.create(locks, LockRequest.of("job:report"), "pod-1");
+        Disposable schedule =
+                job.every(Duration.ofDays(365), lease -> Mono.empty()).subscribe();
+        job.attempts(2)
+                .oncePer(LocalDate.of(2020, 1, 1), lease -> Mono.error(new IllegalStateException("as planned")))
+                .onErrorComplete()
+                .block(PATIENCE);
+
+        assertThat(readJob(Show.ALWAYS).lastRun())
+                .returns("FAILED", LocksEndpoint.RunDescriptor::outcome)
+                .returns(1, LocksEndpoint.RunDescriptor::attempt)
+                .doesNotReturn(null, LocksEndpoint.RunDescriptor::nextAttempt);
         schedule.dispose();
     }
 

@@ -45,7 +45,7 @@ record DeclaredTypes(Method method, Parameters parameters) {
     }
 
     /** Returns {@code Object} if the declarations do not show the type. */
-    private Class<?> typeOf(SpelNode node) {
+    Class<?> typeOf(SpelNode node) {
         if (node instanceof CompoundExpression) {
             Class<?> type = typeOf(node.getChild(0));
             for (int i = 1; i < node.getChildCount(); i++) {

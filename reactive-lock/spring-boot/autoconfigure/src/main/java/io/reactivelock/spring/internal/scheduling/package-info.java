@@ -3,8 +3,8 @@
  *
  * <p>{@code PeriodicJobRegistry} validates each method and creates its {@code PeriodicJob}, which translates the
  * schedule into periods. Spring still triggers the method. The lock advice passes each call to the recipes module's
- * {@code JobMethod}, which runs it unless the store has already recorded its period. {@code CatchUpTask} triggers an
- * overdue job at startup.
+ * {@code JobMethod}, which runs it unless the store has already recorded its period. {@code ExtraTriggerTask} triggers a
+ * job that must catch up or has a further attempt. A method with {@code period} gets a {@code PeriodicJob} for each call.
  *
  * <p>The tour of {@code io.reactivelock.recipes.internal} explains what a trigger does in an outage. Blocking methods
  * need two additions here. {@code JobRetries} frees the scheduler's thread while the lock store is down.

@@ -70,8 +70,8 @@ class JobProcess {
     }
 
     public static void main(String[] args) {
-        LockBackend store = args[0].startsWith("redis") ? RedisLockBackend.create(args[0]) : postgres(args[0]);
-        LockClient locks = LockClient.create(store, LockClientOptions.defaults().observer(new Timings()));
+        LockClient locks =
+                LockClient.create(store(args[0]), LockClientOptions.defaults().observer(new Timings()));
         LockRequest warmUp = LockRequest.of(args[1] + ":warm-up").waitTime(PATIENCE);
         LockedJob.create(locks, warmUp, "pod").skipIfHeld(lease -> Mono.empty()).block();
 
@@ -89,6 +89,10 @@ class JobProcess {
             context.close();
             locks.close().block();
         }));
+    }
+
+    static LockBackend store(String url) {
+        return url.startsWith("redis") ? RedisLockBackend.create(url) : postgres(url);
     }
 
     private static LockBackend postgres(String url) {

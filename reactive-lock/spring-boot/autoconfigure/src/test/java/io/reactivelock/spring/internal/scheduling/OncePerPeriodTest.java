@@ -10,6 +10,8 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.LockBackendException.Kind;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
+import io.reactivelock.Waiting;
+import io.reactivelock.recipes.internal.JobState;
 import io.reactivelock.spi.DelegatingLockBackend;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spi.LockNote;
@@ -24,6 +26,8 @@ import io.reactivelock.testkit.LockOperation;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
+import java.time.YearMonth;
 import java.time.ZoneId;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
@@ -51,6 +55,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.beans.factory.annotation.Autowired;
+import org.springframework.beans.factory.annotation.Value;
 import org.springframework.boot.autoconfigure.ImportAutoConfiguration;
 import org.springframework.boot.autoconfigure.context.PropertyPlaceholderAutoConfiguration;
 import org.springframework.boot.test.context.FilteredClassLoader;
@@ -548,6 +553,165 @@ class OncePerPeriodTest {
                 .forEach((job, rule) -> assertThatThrownBy(() -> start(job)).hasMessageContaining(rule));
         properties.put("cron", "0 0 0 30 2 *");
         assertThatThrownBy(() -> start(Blocking.class)).hasMessageContaining("never fires");
+    }
+
+    /** Each job fails as often as the property says. */
+    static class Repeated extends Job {
+        private final Map<String, Integer> starts = new ConcurrentHashMap<>();
+
+        @Value("${failures}")
+        int failures;
+
+        @Scheduled(cron = "${cron}", zone = "UTC")
+        @Locked(name = "blocking", oncePerPeriod = true, attempts = 3)
+        public void blocking() {
+            attempt("blocking");
+        }
+
+        @Scheduled(cron = "${cron}", zone = "UTC")
+        @Locked(name = "reactive", oncePerPeriod = true, attempts = 3)
+        public Mono<String> reactive() {
+            return Mono.fromSupplier(() -> attempt("reactive"));
+        }
+
+        @Locked(name = "bill:#{#tenant}", period = "#{#day}", attempts = 2)
+        public String bill(String tenant, LocalDate day) {
+            return attempt("bill " + tenant);
+        }
+
+        @Locked(name = "mail:#{#tenant}", period = "#{#month}", attempts = 2)
+        public Mono<String> mail(String tenant, YearMonth month) {
+            return Mono.fromSupplier(() -> attempt("mail " + tenant));
+        }
+
+        String attempt(String job) {
+            recorder.accept(job);
+            if (starts.merge(job, 1, Integer::sum) <= failures) {
+                throw new IllegalStateException("the bank is down");
+            }
+            return "done";
+        }
+    }
+
+    /** A further attempt reaches Spring's scheduler from another thread, so this lets time pass until it has come. */
+    private void advanceUntil(Runnable assertion) {
+        Waiting.eventually(() -> {
+            time.advanceTimeBy(Duration.ofMillis(200));
+            assertion.run();
+        });
+    }
+
+    private void awaitRuns(String job, int count) {
+        time.advanceTimeBy(Duration.ofSeconds(30L << Math.max(0, count - 2)));
+        advanceUntil(() -> assertThat(runs(job)).hasSizeGreaterThanOrEqualTo(count));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 2", "99, 3"})
+    @DisplayName("I16: a failed run is repeated until it completes, or has no attempt left")
+    void repeatsAFailedRun(int failures, int expected) {
+        properties.put("failures", failures);
+        start(Repeated.class);
+        time.advanceTimeTo(hour(3));
+        for (int count = 2; count <= expected; count++) {
+            awaitRuns("blocking", count);
+            awaitRuns("reactive", count);
+        }
+        time.advanceTimeTo(hour(20));
+        Repeated late = start(Repeated.class).getBean(Repeated.class);
+        late.blocking();
+        late.reactive().block();
+
+        assertThat(runs("blocking")).hasSize(expected);
+        assertThat(runs("reactive")).hasSize(expected);
+    }
+
+    @EnableResilientMethods
+    static class RetriedAndRepeated extends Job {
+        @Retryable(delay = 1, maxRetries = 1)
+        @Scheduled(cron = "${cron}", zone = "UTC")
+        @Locked(name = "job", oncePerPeriod = true, attempts = 2)
+        public void report() {
+            recorder.accept("job");
+            throw new IllegalStateException("the bank is down");
+        }
+    }
+
+    @Test
+    @DisplayName("I16: a retry annotation repeats each attempt, and the attempts still end")
+    void countsTheAttemptsOfARetriedJob() {
+        start(RetriedAndRepeated.class);
+        time.advanceTimeTo(hour(3));
+        assertThat(runs("job")).hasSize(2);
+        time.advanceTimeBy(Duration.ofSeconds(30));
+        advanceUntil(() -> assertThat(runs("job")).hasSizeGreaterThanOrEqualTo(4));
+
+        assertThat(JobState.read(store.notes().orElseThrow(), "job").block())
+                .extracting(JobState::attempt, JobState::nextAttempt)
+                .containsExactly(2, null);
+    }
+
+    @Test
+    @DisplayName("I16: a method with a period runs once for each name, and its next call makes the next attempt")
+    void runsOnceForEachNameAndGivenPeriod() {
+        properties.put("failures", 1);
+        Repeated jobs = start(Repeated.class).getBean(Repeated.class);
+        LocalDate day = LocalDate.of(2030, 1, 1);
+        Supplier<String> bill = () -> jobs.bill("a", day);
+        Supplier<String> mail = () -> jobs.mail("a", YearMonth.from(day)).block();
+
+        for (Supplier<String> call : List.of(bill, mail)) {
+            assertThatThrownBy(call::get).hasMessage("the bank is down");
+            assertThat(call.get()).isNull();
+            time.advanceTimeBy(Duration.ofSeconds(30));
+            assertThat(call.get()).isEqualTo("done");
+            time.advanceTimeBy(Duration.ofMinutes(10));
+            assertThat(call.get()).isNull();
+        }
+        assertThat(jobs.bill("a", day.plusDays(1))).isEqualTo("done");
+        assertThatThrownBy(() -> jobs.bill("b", day)).hasMessage("the bank is down");
+    }
+
+    @Test
+    @DisplayName("I16: a trigger fails if another application has run its period")
+    void failsForTheRecordOfAnotherApplication() {
+        properties.put("spring.application.name", "shop");
+        start(Blocking.class).getBean(Blocking.class).report();
+        properties.put("spring.application.name", "billing");
+
+        assertThatThrownBy(start(Blocking.class).getBean(Blocking.class)::report)
+                .hasMessageContainingAll("the application 'shop'", "rename the lock");
+    }
+
+    static class AttemptsAlone {
+        @Locked(name = "job", attempts = 2)
+        public void report() {}
+    }
+
+    static class ConstantPeriod {
+        @Locked(name = "job", period = "{day}")
+        public void report(LocalDate day) {}
+    }
+
+    static class LocalTimePeriod {
+        @Locked(name = "job", period = "#{#time}")
+        public void report(LocalDateTime time) {}
+    }
+
+    static class RetriedPeriod {
+        @Retryable
+        @Locked(name = "job", period = "#{#day}")
+        public void report(LocalDate day) {}
+    }
+
+    @Test
+    void rejectsAttemptsOrAPeriodThatCannotWorkAtStartup() {
+        Map.of(
+                        AttemptsAlone.class, "add oncePerPeriod = true or period",
+                        ConstantPeriod.class, "as in #{#day}",
+                        LocalTimePeriod.class, "has the type LocalDateTime",
+                        RetriedPeriod.class, "replace that annotation with attempts")
+                .forEach((job, fix) -> assertThatThrownBy(() -> start(job)).hasMessageContaining(fix));
     }
 
     static class OrdersExport extends Blocking {}

@@ -1,4 +1,4 @@
-package io.reactivelock.recipes;
+package io.reactivelock.recipes.internal;
 
 import io.reactivelock.LockException;
 import java.util.concurrent.TimeUnit;
@@ -9,7 +9,7 @@ import reactor.util.Logger;
  * A rate-limited warning for background work that retries after every failure. The first failure is logged at once, and
  * later ones once a minute with their count. Thread-safe.
  */
-final class RepeatedFailure {
+public final class RepeatedFailure {
     private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final Logger log;
@@ -21,7 +21,7 @@ final class RepeatedFailure {
     private long loggedAt;
     private long unlogged;
 
-    RepeatedFailure(Logger log, Scheduler clock) {
+    public RepeatedFailure(Logger log, Scheduler clock) {
         this.log = log;
         this.clock = clock;
     }
@@ -31,7 +31,7 @@ final class RepeatedFailure {
      *
      * @param consequence the effect of the failure, and when the work is retried
      */
-    void warn(String consequence, Throwable failure) {
+    public void warn(String consequence, Throwable failure) {
         long now = clock.now(TimeUnit.NANOSECONDS);
         long before;
         synchronized (this) {
@@ -53,7 +53,7 @@ final class RepeatedFailure {
     }
 
     /** Ends the series, so that the next failure is logged at once. */
-    synchronized void ended() {
+    public synchronized void ended() {
         isOngoing = false;
         unlogged = 0;
     }
