@@ -71,8 +71,10 @@ final class BackendSignals {
         switch (signal) {
             case WaitSignal.HandOff handOff -> route(seats, handOff.holder(), lock -> lock.onHandOff(handOff.holder()));
             case WaitSignal.Turn turn -> route(seats, turn.holder(), lock -> lock.onTurn(turn.holder()));
-            case WaitSignal.Contended contended ->
-                route(grants, contended.holder(), lock -> lock.onContended(contended.holder()));
+            case WaitSignal.Contended(Holder holder) -> {
+                route(seats, holder, lock -> lock.onContended(holder));
+                route(grants, holder, lock -> lock.onContended(holder));
+            }
             default -> onHeartbeat(signal);
         }
     }

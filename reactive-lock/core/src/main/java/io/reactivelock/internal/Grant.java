@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * moment. Guarded by the monitor of its {@link NamedLock}. (F10)
  */
 final class Grant {
-    /** While other clients wait, a batch of local hand-offs is this many times shorter. (F11) */
+    /**
+     * While other clients wait, a batch of local hand-offs has this many times fewer leases. Its time stays, because a
+     * tenth of it is shorter than one transaction on a network. (F11)
+     */
     private static final int CONTENDED_DIVISOR = 10;
 
     private static final long MIN_RETRY_NANOS = 1_000_000;
@@ -99,20 +102,16 @@ final class Grant {
     }
 
     boolean mayHandOff(LockClientOptions options, Step step) {
-        int maxLeases = Math.min(reply.tokens(), options.localHandOffLeases() / divisor());
+        int maxLeases = Math.min(reply.tokens(), options.localHandOffLeases() / (contended ? CONTENDED_DIVISOR : 1));
         return !ended && !hasOwnLeaseTime() && leases < maxLeases && batchEndsIn(options, step) > 0;
     }
 
     long batchEndsIn(LockClientOptions options, Step step) {
-        return since + options.localHandOffTime().toNanos() / divisor() - step.now;
+        return since + options.localHandOffTime().toNanos() - step.now;
     }
 
     void markContended() {
         contended = true;
-    }
-
-    private int divisor() {
-        return contended ? CONTENDED_DIVISOR : 1;
     }
 
     // Validity and renewal

@@ -118,7 +118,8 @@ final class NamedLock extends TimerEntry {
             takeSeat(first);
         }
         if (seat != null && seat.dueIn(step) <= 0) {
-            int tokens = Math.min(waiters.size(), runtime.options.localHandOffLeases()); // one per local hand-off
+            // One token per local hand-off. Where callers queue, more of them arrive during the batch.
+            int tokens = waiters.size() > 1 ? runtime.options.localHandOffLeases() : 1;
             step.send(seat.expect(new Attempt(this, seat, first, tokens)));
         }
     }
@@ -265,9 +266,12 @@ final class NamedLock extends TimerEntry {
             leaveSeat(step); // returns the grant
             return;
         }
+        if (seat != null && seat.isContended) {
+            grant.markContended();
+        }
+        session.signals.addGrant(grant, this, step); // first, so that a signal finds the seat or the grant
         session.signals.removeSeat(grant.holder);
         seat = null;
-        session.signals.addGrant(grant, this, step);
         startLease(next, grant, path, step);
     }
 
@@ -311,6 +315,8 @@ final class NamedLock extends TimerEntry {
         step(step -> {
             if (lease != null && lease.uses(holder)) {
                 lease.grant.markContended();
+            } else if (seat != null && seat.holder.equals(holder)) {
+                seat.isContended = true;
             }
         });
     }

@@ -31,6 +31,9 @@ final class Seat {
     /** The backend's queue; null if it has none, or for a single try. */
     final @Nullable WaitQueue queue;
 
+    /** Whether the signal of another client's waiter has overtaken the reply that grants the lock. (F11) */
+    boolean isContended;
+
     private final BackendSession session;
     private final LockRequest terms;
 

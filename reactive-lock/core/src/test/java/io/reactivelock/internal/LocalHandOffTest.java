@@ -96,7 +96,7 @@ class LocalHandOffTest {
     }
 
     @Test
-    void oneContenderRequestsTokensForAllLocalWaiters() {
+    void oneContenderRequestsTokensForAWholeBatch() {
         acquire();
         acquire();
         acquire();
@@ -105,7 +105,7 @@ class LocalHandOffTest {
         last().release().subscribe();
         // the only token is used up, so the client releases first and then enqueues again
         assertThat(backend.log).containsExactly("enqueue", "release", "enqueue");
-        assertThat(backend.commands.get(1).tokens()).isEqualTo(2);
+        assertThat(backend.commands.get(1).tokens()).isEqualTo(100);
         assertThat(backend.commands.get(1).holder())
                 .isNotEqualTo(backend.commands.get(0).holder());
         backend.granted(1, 20, 2, false);
@@ -147,11 +147,13 @@ class LocalHandOffTest {
     }
 
     @Test // F11
-    void remoteWaitersCutTheHandOffTimeToATenth() {
-        acquired(2, true);
-        time.advanceTimeBy(ofMillis(5));
+    void remoteWaitersLeaveTheHandOffTimeUnchanged() {
+        acquired(3, true);
+        time.advanceTimeBy(ofMillis(49));
         last().release().subscribe();
-        assertThat(leases).hasSize(1);
+        time.advanceTimeBy(ofMillis(1));
+        last().release().subscribe();
+        assertThat(leases).hasSize(2);
     }
 
     @Test // F11
@@ -174,13 +176,19 @@ class LocalHandOffTest {
     }
 
     @Test // F11
-    void aContentionSignalSendsLocalWaitersToTheBackendSooner() {
-        acquired(2, false);
-        backend.signals
-                .tryEmitNext(new WaitSignal.Contended(backend.commands.get(0).holder()))
-                .orThrow();
-        time.advanceTimeBy(ofMillis(5));
-        assertThat(backend.log).containsExactly("enqueue");
+    void aContentionSignalCountsIfItOvertakesTheGrant() {
+        IntStream.range(0, 12).forEach(i -> acquire());
+        backend.queued(0, ofSeconds(1_000));
+        Holder known = backend.commands.get(0).holder();
+        backend.signals.tryEmitNext(new WaitSignal.Turn(known)).orThrow();
+        backend.signals.tryEmitNext(new WaitSignal.Contended(known)).orThrow();
+        backend.granted(1, 7, 100, false);
+
+        for (int i = 0; i < 10; i++) {
+            last().release().subscribe();
+        }
+
+        assertThat(leases).hasSize(10);
     }
 
     @Test // F10
