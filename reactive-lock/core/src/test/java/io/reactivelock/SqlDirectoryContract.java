@@ -198,10 +198,17 @@ public abstract class SqlDirectoryContract {
         return enqueue(backend, holder, new Permits(1, 1));
     }
 
-    /** Also prolongs the time to claim a hand-off beyond the backend's maximum, for busy machines. */
+    /**
+     * Hides the permits from a lock, so that both can have one name. Also prolongs the time to claim a hand-off beyond
+     * the backend's maximum, for busy machines.
+     */
     protected final AttemptResult enqueue(LockBackend backend, Holder holder, Permits count) {
         AcquireCommand command = new AcquireCommand("a", holder, HOUR, 0, 1, count);
+        if (backend != permits) {
+            execute("UPDATE reactive_lock_limit SET name = 'hidden' WHERE name = 'a'");
+        }
         AttemptResult result = get(backend.waitQueue().orElseThrow().enqueue(command, HOUR));
+        execute("UPDATE reactive_lock_limit SET name = 'a' WHERE name = 'hidden'");
         execute("UPDATE reactive_lock_waiter SET claim = 3600000");
         execute("UPDATE reactive_lock_permit SET claim = 3600000 WHERE token IS NULL");
         return result;

@@ -40,7 +40,7 @@ class JdbcMariaDbTest extends AllContracts {
             grantsTheStoredToken(backend, own);
 
             own.query("DROP TRIGGER audited");
-            own.query("DROP PROCEDURE reactive_lock_acquire_1");
+            own.query("DROP PROCEDURE reactive_lock_acquire_2");
             own.query("CREATE TRIGGER refused BEFORE INSERT ON reactive_lock FOR EACH ROW SIGNAL SQLSTATE '45000'");
             grantsTheStoredToken(backend, own);
         }

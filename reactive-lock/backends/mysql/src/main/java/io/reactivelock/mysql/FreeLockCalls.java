@@ -22,40 +22,39 @@ import java.util.List;
  * miss, and the caller then sends the procedure. They work at every isolation level, because each writes one row by its
  * primary key. They are short, because the server parses each expression anew for each call.
  *
- * <p>The servers return a token in different ways. MariaDB has {@code RETURNING}, but only for an insert. MySQL puts
- * the argument of {@code LAST_INSERT_ID} into its reply, but r2dbc-mariadb rejects it after an insert that updated.
- * MariaDB does the same for an update, which saves nearly half of a grant's work. Only the drivers for JDBC read that
- * value there, because those for R2DBC append {@code RETURNING}.
+ * <p>They grant only a lock that was held within the last 59 minutes, because any other name may have permits.
+ *
+ * <p>The servers return a token in different ways. Both put the argument of {@code LAST_INSERT_ID} into the reply to an
+ * update. On MariaDB, only the drivers for JDBC read that value, because those for R2DBC append {@code RETURNING}.
+ * These need an insert, which alone has that clause, and takes nearly twice the work.
  */
 final class FreeLockCalls {
-    /** A read-only server gets no name, and so fails the statement. */
-    private static final String INSERT = "INSERT INTO reactive_lock (name, holder, client, token, held_until)"
-            + " VALUES (IF(" + WRITABLE + ", ?, NULL), ?, ?, ";
-
     private static final int NULL_NAME = 1048;
 
     private static final int OUT_OF_RANGE = 1690;
 
-    private static final String IF_FREE = " = IF(held_until <= VALUES(token) AND queued = served, ";
+    /** Follows the current time, and is true for a row that is free, recent and without waiters. */
+    private static final String IS_FREE = " - held_until BETWEEN 0 AND 3540000000 AND queued = served";
+
+    private static final String IF_FREE = " = IF(VALUES(token)" + IS_FREE + ", ";
 
     /**
-     * A lock that is not free stays unchanged, because a driver logs each error of the server. No assignment reads a
-     * column that an earlier one has set, so the mode SIMULTANEOUS_ASSIGNMENT makes no difference.
+     * A lock that is not free stays unchanged, because a driver logs each error of the server, and a new row has no
+     * holder. A read-only server gets no name, and so fails the statement. No assignment reads a column that an earlier
+     * one has set, so the mode SIMULTANEOUS_ASSIGNMENT makes no difference.
      */
-    private static final String MARIADB_TAKE = INSERT + NOW + ", token + ?) ON DUPLICATE KEY UPDATE"
+    private static final String MARIADB_TAKE = "INSERT INTO reactive_lock (name, token)"
+            + " VALUES (IF(" + WRITABLE + ", ?, NULL), " + NOW + ") ON DUPLICATE KEY UPDATE"
             + " token" + IF_FREE + "GREATEST(token + tokens, VALUES(token)), token), tokens" + IF_FREE + "1, tokens),"
-            + " holder" + IF_FREE + "VALUES(holder), holder), client" + IF_FREE + "VALUES(client), client),"
-            + " released" + IF_FREE + "NULLIF(released, VALUES(holder)), released),"
-            + " held_until" + IF_FREE + "VALUES(held_until), held_until)"
+            + " holder" + IF_FREE + "?, holder), client" + IF_FREE + "?, client),"
+            + " released" + IF_FREE + "NULLIF(released, ?), released),"
+            + " held_until" + IF_FREE + "VALUES(token) + ?, held_until)"
             + " RETURNING IF(holder = ? AND held_until = " + NOW + " + ?, token, 0)";
-
-    private static final String MYSQL_INSERT = INSERT + "LAST_INSERT_ID(" + NOW + "), token + ?)"
-            + " ON DUPLICATE KEY UPDATE token = token + LAST_INSERT_ID(0)";
 
     private static final String UPDATE = "UPDATE reactive_lock"
             + " SET token = LAST_INSERT_ID(GREATEST(token + tokens, " + NOW + ")), tokens = 1, holder = ?, client = ?,"
             + " released = NULLIF(released, ?), held_until = " + NOW + " + ?"
-            + " WHERE name = ? AND held_until <= " + NOW + " AND queued = served AND " + WRITABLE;
+            + " WHERE name = ? AND " + NOW + IS_FREE + " AND " + WRITABLE;
 
     /** The name of no column. A driver that appends {@code RETURNING} thus fails, and never reads a foreign token. */
     private static final String INSERT_ID = "insert_id";
@@ -71,16 +70,12 @@ final class FreeLockCalls {
         return command.tokens() == 1 && command.tokenAbove() == 0;
     }
 
-    /**
-     * Returns a call that grants a {@linkplain #isUsual usual} command and emits the token, or else emits 0 or no row.
-     *
-     * @param hasRow the guess whether the lock has a row; a wrong guess can miss
-     */
-    static MySqlCall<Long> take(AcquireCommand command, byte[] client, boolean hasRow) {
+    /** Returns a call that grants a {@linkplain #isUsual usual} command and emits the token, or else 0 or no row. */
+    static MySqlCall<Long> take(AcquireCommand command, byte[] client) {
         return new MySqlCall<Long>(
                         command.name(),
                         false,
-                        connection -> MySqlCall.read(take(connection, command, client, hasRow), row -> number(row, 0))
+                        connection -> MySqlCall.read(take(connection, command, client), row -> number(row, 0))
                                 .map(FreeLockCalls::lastRun))
                 .emptyOn(FreeLockCalls::isMiss);
     }
@@ -95,18 +90,15 @@ final class FreeLockCalls {
         return number == NULL_NAME || number == OUT_OF_RANGE;
     }
 
-    private static Statement take(Connection connection, AcquireCommand command, byte[] client, boolean hasRow) {
+    private static Statement take(Connection connection, AcquireCommand command, byte[] client) {
         byte[] name = bytes(command.name());
         byte[] holder = bytes(command.holder());
         Long lease = 1_000 * millis(command.leaseTime());
-        boolean updatesOnJdbc = hasRow && PooledConnections.unwrap(connection) instanceof BridgedConnection;
-        if (!updatesOnJdbc && MySqlValues.isMariaDb(connection)) {
-            return bound(connection, MARIADB_TAKE, List.of(name, holder, client, lease, holder, lease));
+        if (MySqlValues.isMariaDb(connection) && !(PooledConnections.unwrap(connection) instanceof BridgedConnection)) {
+            return bound(connection, MARIADB_TAKE, List.of(name, holder, client, holder, lease, holder, lease));
         }
-        Statement statement = hasRow
-                ? bound(connection, UPDATE, List.of(holder, client, holder, lease, name))
-                : bound(connection, MYSQL_INSERT, List.of(name, holder, client, lease));
-        return statement.returnGeneratedValues(INSERT_ID);
+        return bound(connection, UPDATE, List.of(holder, client, holder, lease, name))
+                .returnGeneratedValues(INSERT_ID);
     }
 
     /** Returns a call that ends a running lease without waiters and emits 1, or else emits 0. */

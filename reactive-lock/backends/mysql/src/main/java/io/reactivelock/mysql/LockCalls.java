@@ -15,7 +15,7 @@ import java.util.List;
 
 /** The calls of the procedures for locks, with their parameters and row readers. */
 final class LockCalls {
-    private static final String ACQUIRE = "CALL reactive_lock_acquire_1(?, ?, ?, ?, ?, ?, ?, ?)";
+    private static final String ACQUIRE = "CALL reactive_lock_acquire_2(?, ?, ?, ?, ?, ?, ?, ?)";
     private static final String RELEASE = "CALL reactive_lock_release_1(?, ?, ?)";
     private static final String CLEAN = "CALL reactive_lock_clean_1(?, ?)";
 
@@ -40,7 +40,7 @@ final class LockCalls {
         return MySqlCall.rows(command.name(), ACQUIRE, parameters, row -> attempt(row, command.leaseTime()));
     }
 
-    /** Reads the row that {@code reactive_lock_acquire_1} describes. */
+    /** Reads the row that {@code reactive_lock_acquire_2} describes. */
     static AttemptResult attempt(Readable row, Duration leaseTime) {
         long token = number(row, 0);
         if (token > 0) {

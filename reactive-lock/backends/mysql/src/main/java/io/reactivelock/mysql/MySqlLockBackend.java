@@ -214,11 +214,11 @@ public final class MySqlLockBackend implements LockBackend, WaitQueue {
     private Mono<AttemptResult> attempt(AcquireCommand command, Duration checkInterval) {
         return Mono.defer(() -> {
                     boolean hasRow = freed.remove(command.name());
-                    if (contended.remove(command.name()) || !FreeLockCalls.isUsual(command)) {
+                    if (contended.remove(command.name()) || !hasRow || !FreeLockCalls.isUsual(command)) {
                         return acquire(command, checkInterval);
                     }
                     return connections
-                            .onPool(FreeLockCalls.take(command, doorbell.client(), hasRow))
+                            .onPool(FreeLockCalls.take(command, doorbell.client()))
                             .flatMap(tokens -> tokens.isEmpty() || tokens.get(0) == 0
                                     ? acquire(command, checkInterval)
                                     : Mono.just(

@@ -25,7 +25,7 @@ import reactor.core.publisher.Mono;
 
 /** The backend for permits. It shares the connections and the doorbell of the lock backend. (I8, I9) */
 final class MySqlPermits extends SqlPermits {
-    private static final String ACQUIRE = "CALL reactive_lock_permit_acquire_2(?, ?, ?, ?, ?, ?, ?, ?, ?)";
+    private static final String ACQUIRE = "CALL reactive_lock_permit_acquire_3(?, ?, ?, ?, ?, ?, ?, ?, ?)";
     private static final String RELEASE = "CALL reactive_lock_permit_release_1(?, ?, 0)";
     private static final String CLEAN = "CALL reactive_lock_permit_clean_1(?, ?)";
     private static final String FIND_UNUSED = "SELECT 1 FROM reactive_lock_limit WHERE token < " + MySqlValues.NOW

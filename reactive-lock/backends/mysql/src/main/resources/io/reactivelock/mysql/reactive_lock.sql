@@ -3,8 +3,8 @@
 --
 -- called by       routines (reactive_lock_...)
 -- --------------  -----------------------------------------------------------------------------------------------------
--- this release    acquire_1, release_1, listen_1, require_writable_1, clean_1
--- other routines  begin_1, ring_1, hand_off_1
+-- this release    acquire_2, release_1, listen_1, require_writable_1, clean_1
+-- other routines  begin_1, ring_1, hand_off_1, require_no_permits_1
 --
 -- Neither server can replace a procedure atomically. A procedure therefore never changes: its successor gets the next
 -- number. The script has no functions, because an ordinary user cannot create one while the binary log is on.
@@ -187,12 +187,31 @@ BEGIN
 END
 //
 
+-- Fails if the name of a lock was used for permits within the last hour, because the two would not exclude each other.
+-- No permit is granted for an hour after a lock, so a caller skips this if the lock was held in the last 59 minutes.
+-- The caller has locked the row of the lock. Both kinds read the row of the other with a lock, so one sees the other.
+CREATE PROCEDURE IF NOT EXISTS reactive_lock_require_no_permits_1(p_name VARBINARY(512), p_now BIGINT)
+SQL SECURITY INVOKER
+BEGIN
+    DECLARE v_token, v_ends BIGINT;
+    DECLARE EXIT HANDLER FOR 1146 BEGIN END; -- reactive_lock_permits.sql has not run
+    SELECT MAX(token) INTO v_token FROM reactive_lock_limit WHERE name = p_name LOCK IN SHARE MODE;
+    IF v_token IS NOT NULL THEN
+        SELECT MAX(ends) INTO v_ends FROM reactive_lock_permit WHERE name = p_name;
+        IF v_ends > p_now - 3600000000 OR ABS(v_token - p_now) < 3600000000 THEN -- a token can be far ahead of the clock
+            SIGNAL SQLSTATE '45000'
+                SET MYSQL_ERRNO = 31005, MESSAGE_TEXT = 'permits with this name were held within the last hour';
+        END IF;
+    END IF;
+END
+//
+
 -- Makes one attempt to acquire a lock. With p_check > 0, the caller joins the queue of a held lock. Returns one row:
 --   granted: first token, number of tokens, 1 if others wait, server time;
 --   busy:    0, remaining lease in ms, 0, server time;
 --   queued:  0, remaining lease in ms, time until the next check in ms, server time.
 -- A token is at least the server's time, so tokens keep rising after a cleanup or a failover has removed the row.
-CREATE PROCEDURE IF NOT EXISTS reactive_lock_acquire_1(
+CREATE PROCEDURE IF NOT EXISTS reactive_lock_acquire_2(
     p_name VARBINARY(512), p_holder BINARY(16), p_lease BIGINT, p_check BIGINT, p_client BINARY(16), p_claim BIGINT,
     p_above BIGINT, p_tokens INT)
 SQL SECURITY INVOKER
@@ -216,6 +235,8 @@ BEGIN
         SET v_now = TIMESTAMPDIFF(MICROSECOND, '1970-01-01', UTC_TIMESTAMP(6)); -- after the wait for the row
         IF v_until > 253402300800000000 THEN -- the year 10000
             SIGNAL SQLSTATE '45000' SET MYSQL_ERRNO = 31001, MESSAGE_TEXT = 'held_until is endless';
+        ELSEIF v_until < v_now - 3540000000 THEN
+            CALL reactive_lock_require_no_permits_1(p_name, v_now);
         END IF;
         IF v_until <= v_now THEN
             SET v_holder = NULL;

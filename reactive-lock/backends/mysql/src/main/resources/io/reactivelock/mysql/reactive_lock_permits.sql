@@ -2,7 +2,7 @@
 --
 -- called by       routines (reactive_lock_...)
 -- --------------  -----------------------------------------------------------------------------------------------------
--- this release    permit_acquire_2, permit_release_1, permit_clean_1
+-- this release    permit_acquire_3, permit_release_1, permit_clean_1
 -- other routines  permit_expire_1, permit_hand_off_1
 # /*
 DELIMITER //
@@ -103,8 +103,8 @@ BEGIN
 END
 //
 
--- Makes one attempt to acquire permits. Returns the same row as reactive_lock_acquire_1.
-CREATE PROCEDURE IF NOT EXISTS reactive_lock_permit_acquire_2(
+-- Makes one attempt to acquire permits. Returns the same row as reactive_lock_acquire_2.
+CREATE PROCEDURE IF NOT EXISTS reactive_lock_permit_acquire_3(
     p_name VARBINARY(512), p_holder BINARY(16), p_lease BIGINT, p_check BIGINT, p_client BINARY(16), p_claim BIGINT,
     p_above BIGINT, p_permits INT, p_limit INT)
 SQL SECURITY INVOKER
@@ -140,7 +140,7 @@ BEGIN
             UPDATE reactive_lock_limit SET token = v_last WHERE name = p_name;
             SET v_handed = 1;
         END LOOP;
-        SELECT MAX(held_until) INTO v_locked_until FROM reactive_lock WHERE name = p_name;
+        SELECT MAX(held_until) INTO v_locked_until FROM reactive_lock WHERE name = p_name LOCK IN SHARE MODE;
         IF v_token IS NOT NULL THEN
             UPDATE reactive_lock_permit SET ends = v_now + 1000 * p_lease, handed_until = 0, client = p_client
             WHERE name = p_name AND holder = p_holder;

@@ -48,7 +48,7 @@ class MySqlNotesAndPermitsStorageTest {
     @Test
     @DisplayName("a schema without this release's routine for permits is reported with its script, and upgraded")
     void reportsAnOutdatedSchemaOfPermits() {
-        fixture.execute("DROP PROCEDURE reactive_lock_permit_acquire_2");
+        fixture.execute("DROP PROCEDURE reactive_lock_permit_acquire_3");
         Mono<Void> probe = StartupChecks.probePermitSchema(fixture.backend);
 
         assertFails(probe, Kind.PERMANENT, "reactive_lock_permits.sql");
@@ -174,7 +174,7 @@ class MySqlNotesAndPermitsStorageTest {
                 "CALL reactive_lock_note_write_1('a', 1, 'stale', 600000)",
                 "CALL reactive_lock_permit_release_1('a', " + MySqlFixture.literal(holder) + ", 0)",
                 "UPDATE reactive_lock_permit SET ends = 1, handed_until = 1 WHERE token IS NOT NULL LIMIT 1",
-                "CALL reactive_lock_permit_acquire_2('a', " + waiter + ", 600000, 0, " + waiter + ", 1000, 0, 1, 1)",
+                "CALL reactive_lock_permit_acquire_3('a', " + waiter + ", 600000, 0, " + waiter + ", 1000, 0, 1, 1)",
                 "CALL reactive_lock_note_clean_1(60000, 10)",
                 "CALL reactive_lock_permit_clean_1(60000, 10)");
 

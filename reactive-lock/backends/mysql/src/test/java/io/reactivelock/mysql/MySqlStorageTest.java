@@ -16,6 +16,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException.Kind;
+import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.AttemptResult.Busy;
 import io.reactivelock.spi.AttemptResult.Granted;
 import io.reactivelock.spi.AttemptResult.Queued;
@@ -132,9 +133,12 @@ class MySqlStorageTest {
     }
 
     @Test
-    @DisplayName("a free lock needs no procedure, neither with a new name nor with a known one")
+    @DisplayName("a free lock needs no procedure if this client has released it before")
     void usesPlainStatements() {
+        Holder first = holder();
+        fixture.tryAcquire("a", first);
         MySqlLockBackend plain = fixture.backendOn(MYSQL.server().newUser(fixture.database, "SELECT, INSERT, UPDATE"));
+        get(plain.release("a", first));
         List<Long> tokens = new ArrayList<>();
 
         for (int i = 0; i < 3; i++) {
@@ -157,15 +161,41 @@ class MySqlStorageTest {
             lax.tryAcquire("a", holder());
             String before = lax.query(row);
 
-            assertThat(get(lax.otherBackend().tryAcquire(command("a", holder()))))
-                    .isInstanceOf(Busy.class);
+            assertThat(attemptAfterARelease(lax.otherBackend())).isInstanceOf(Busy.class);
             assertThat(lax.query(row)).isEqualTo(before);
 
             lax.enqueue("a", holder());
-            lax.execute("UPDATE reactive_lock SET held_until = 1");
-            assertThat(get(lax.otherBackend().tryAcquire(command("a", holder()))))
-                    .isInstanceOf(Busy.class);
+            lax.execute("UPDATE reactive_lock SET held_until = " + MySqlValues.NOW);
+            assertThat(attemptAfterARelease(lax.otherBackend())).isInstanceOf(Busy.class);
         }
+    }
+
+    /** Any release makes the client try the plain statement first. */
+    private static AttemptResult attemptAfterARelease(MySqlLockBackend client) {
+        return get(client.release("a", holder()).then(client.tryAcquire(command("a", holder()))));
+    }
+
+    @Test
+    @DisplayName("I9: a lock is refused if permits have taken its name since its row has aged or been deleted")
+    void looksForPermitsUnlessTheLockIsRecent() {
+        for (String change : List.of("UPDATE reactive_lock SET held_until = 1", "DELETE FROM reactive_lock")) {
+            Holder holder = holder();
+            String name = holder.toString();
+            fixture.tryAcquire(name, holder);
+            fixture.release(name, holder);
+            fixture.execute(change);
+            token(get(fixture.backend.permits().orElseThrow().tryAcquire(command(name, holder()))));
+
+            assertFails(fixture.backend.tryAcquire(command(name, holder())), Kind.PERMANENT, "exclude each other");
+        }
+    }
+
+    @Test
+    @DisplayName("I9: locks work in a schema without the tables of permits")
+    void needsNoTablesOfPermits() {
+        fixture.execute("DROP TABLE reactive_lock_limit, reactive_lock_permit");
+
+        assertThat(token(fixture.tryAcquire("a", holder()))).isPositive();
     }
 
     @Test

@@ -20,7 +20,7 @@ import reactor.core.publisher.Mono;
 /** The backend for permits. It shares the connections and the channel of the lock backend. */
 final class PostgresPermits extends SqlPermits {
     private static final String ACQUIRE =
-            "SELECT reactive_lock_permit_acquire_3($1::pg_catalog.text, $2, $3, $4, $5::pg_catalog.text, $6, $7, $8, $9)";
+            "SELECT reactive_lock_permit_acquire_4($1::pg_catalog.text, $2, $3, $4, $5::pg_catalog.text, $6, $7, $8, $9)";
     private static final String RELEASE = "SELECT reactive_lock_permit_release_2($1::pg_catalog.text, $2)";
 
     private final PostgresLockBackend locks;

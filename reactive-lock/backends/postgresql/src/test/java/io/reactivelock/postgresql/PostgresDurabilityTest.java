@@ -72,7 +72,7 @@ class PostgresDurabilityTest {
     @DisplayName("C14: a hand-off waits for the disk if its waiter joined while the release waited for the row")
     void aHandOffToALateWaiterIsDurable() {
         Connection waiter = get(Mono.from(fixture.factory().create()));
-        run(waiter, "BEGIN; SELECT reactive_lock_acquire_4('a', '" + holder() + "', 600000, 600000, 'c', 1, 0, 1)");
+        run(waiter, "BEGIN; SELECT reactive_lock_acquire_5('a', '" + holder() + "', 600000, 600000, 'c', 1, 0, 1)");
         CompletableFuture<Boolean> released = backend.release("a", first).toFuture();
         waitUntil(
                 "the release waits",

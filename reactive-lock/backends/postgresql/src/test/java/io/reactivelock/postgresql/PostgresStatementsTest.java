@@ -62,7 +62,7 @@ class PostgresStatementsTest {
     @DisplayName("a later cycle takes two plain updates, and its token is above all reserved tokens")
     void aLaterCycleTakesTwoPlainUpdates() {
         fixture.execute("UPDATE reactive_lock SET token = 9000000000000000000, tokens = 5;"
-                + " DROP FUNCTION reactive_lock_acquire_4");
+                + " DROP FUNCTION reactive_lock_acquire_5");
 
         assertThat(inStatements(1, attempt(second))).isEqualTo(new Granted(9000000000000000005L, 1, false, LEASE));
         assertThat(fixture.query("SELECT tokens FROM reactive_lock")).isEqualTo("1");
@@ -168,11 +168,23 @@ class PostgresStatementsTest {
     @Test
     @DisplayName("the probe at startup finds a schema that lacks only this release's function for an attempt")
     void theStartupProbeFindsAnOutdatedSchema() {
-        fixture.execute("DROP FUNCTION reactive_lock_acquire_4");
+        fixture.execute("DROP FUNCTION reactive_lock_acquire_5");
         Mono<Void> probe = StartupChecks.probeLockSchema(backend);
 
         assertThatThrownBy(() -> get(probe)).hasMessageContaining("run createSchema()");
         backend.createSchema().then(probe).block(PATIENCE);
+    }
+
+    @Test
+    @DisplayName("I9: a lock is refused if permits have taken its name since its row has aged")
+    void looksForPermitsUnlessTheLockIsRecent() {
+        fixture.execute("UPDATE reactive_lock SET held_until = now() - interval '61 minutes'");
+        token(get(backend.permits().orElseThrow().tryAcquire(command("a", first))));
+
+        assertThatThrownBy(() -> get(attempt(second))).hasMessageContaining("would not exclude each other");
+
+        fixture.execute("UPDATE reactive_lock_limit SET token = 1; UPDATE reactive_lock_permit SET ends = 'epoch'");
+        assertThat(get(attempt(second))).isInstanceOf(Granted.class);
     }
 
     private Mono<AttemptResult> attempt(Holder holder) {
