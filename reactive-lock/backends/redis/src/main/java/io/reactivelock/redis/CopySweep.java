@@ -13,13 +13,18 @@ import reactor.util.Logger;
 import reactor.util.Loggers;
 
 /**
- * Deletes the expired copies of one key prefix, which a lease leaves behind if it ends without a release. While the
+ * Deletes the copies under one key prefix that leases have left behind, because they ended without a release. While the
  * backend takes locks, it scans one step every few seconds, and faster as long as it finds such copies. All clients share
  * one cursor in Redis, so that a pass also ends if they are short-lived. (D5)
  */
 final class CopySweep {
     private static final Logger LOG = Loggers.getLogger(CopySweep.class);
     private static final RedisScript SCRIPT = RedisScript.load("copy-sweep.lua");
+
+    /** A full server refuses a script only at its first write, and never at this one. The sweep must go on there. */
+    private static final RedisScript WRITE_CURSOR =
+            RedisScript.of("redis.call('PEXPIRE', KEYS[1], 0) return redis.call('SET', KEYS[1], ARGV[1]).ok");
+
     private static final Duration PAUSE = Duration.ofSeconds(5);
     private static final Duration BUSY_PAUSE = Duration.ofMillis(100);
     private static final Duration STEP_TIMEOUT = Duration.ofMinutes(1);
@@ -84,10 +89,7 @@ final class CopySweep {
     }
 
     private Mono<String> writeCursor(StatefulConnection<String, String> opened, String cursor) {
-        return RedisScript.send(
-                opened,
-                CommandType.SET,
-                () -> RedisScript.args().addKey(cursorKey).add(cursor));
+        return WRITE_CURSOR.run(opened, List.of(cursorKey), List.of(ScriptFormat.bytes(cursor)));
     }
 
     private void report(Throwable failure) {

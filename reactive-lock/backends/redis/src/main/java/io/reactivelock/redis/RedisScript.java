@@ -1,7 +1,5 @@
 package io.reactivelock.redis;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.lettuce.core.RedisNoScriptException;
 import io.lettuce.core.api.StatefulConnection;
 import io.lettuce.core.codec.Base16;
@@ -35,11 +33,16 @@ final class RedisScript {
     /** Whether a call must declare the copies of its keys, after all other keys. */
     final boolean keepsCopies;
 
+    private final String source;
     private volatile @Nullable RedisScript withCopies;
 
-    private RedisScript(byte[] text, boolean keepsCopies) {
+    /** Declares {@code KEEPS_COPIES} and the variable of {@code publish.lua} before the source. */
+    private RedisScript(String source, boolean keepsCopies) {
+        String body = "local UNSENT, KEEPS_COPIES = '', " + keepsCopies + "\n" + source;
+        this.source = source;
         this.keepsCopies = keepsCopies;
-        this.text = text;
+        this.text = ScriptFormat.bytes(
+                keepsCopies ? "local function run(KEYS, ARGV, redis)\n" + body + "\nend\n" + COPIES : body);
         this.digest = ScriptFormat.bytes(Base16.digest(text));
     }
 
@@ -47,17 +50,15 @@ final class RedisScript {
         return of(source(resource));
     }
 
-    /** Declares the variable of {@code publish.lua} before the source. */
     static RedisScript of(String source) {
-        return new RedisScript(ScriptFormat.bytes("local UNSENT = ''\n" + source), false);
+        return new RedisScript(source, false);
     }
 
     /** Returns this script inside {@code copies.lua}, which protects its keys from eviction. */
     RedisScript withCopies() {
         RedisScript wrapped = withCopies;
         if (wrapped == null) {
-            String run = "local function run(KEYS, ARGV, redis)\n" + new String(text, UTF_8) + "\nend\n";
-            wrapped = new RedisScript(ScriptFormat.bytes(run + COPIES), true);
+            wrapped = new RedisScript(source, true);
             withCopies = wrapped;
         }
         return wrapped;

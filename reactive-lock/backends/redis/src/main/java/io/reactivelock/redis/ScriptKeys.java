@@ -26,12 +26,15 @@ final class ScriptKeys {
     static final byte[][] QUEUE_SUFFIXES = bytes(":wait", ":waiters");
     static final byte[][] LEGACY_SUFFIXES = bytes(":lock", ":token", ":wait", ":waiters");
     private static final byte[][] NONE = {};
+    private static final String PERMITS = ":permits";
 
     private final AtomicReference<RedisTopology> topology;
     private final String prefix;
     private final String suffix;
     private final @Nullable String legacyPrefix;
     private final byte[][] shared;
+    private final byte[][] rival;
+    private final byte[][] rivalAndCopy;
 
     private ScriptKeys(
             AtomicReference<RedisTopology> topology,
@@ -44,6 +47,9 @@ final class ScriptKeys {
         this.suffix = suffix;
         this.legacyPrefix = legacyPrefix;
         this.shared = shared;
+        String rivalSuffix = suffix.isEmpty() ? PERMITS : "";
+        this.rival = bytes(rivalSuffix);
+        this.rivalAndCopy = bytes(rivalSuffix, rivalSuffix + COPY);
     }
 
     /**
@@ -56,7 +62,7 @@ final class ScriptKeys {
     }
 
     static ScriptKeys ofPermits(AtomicReference<RedisTopology> topology, String prefix) {
-        return new ScriptKeys(topology, prefix, ":permits", null, NONE);
+        return new ScriptKeys(topology, prefix, PERMITS, null, NONE);
     }
 
     private static byte[][] bytes(String... texts) {
@@ -94,9 +100,13 @@ final class ScriptKeys {
         return key(prefix, name, suffix);
     }
 
-    /** Returns whether these are the keys of permits, whose script also reads the lock of the same name. */
-    boolean readsLock() {
+    boolean arePermits() {
         return !suffix.isEmpty();
+    }
+
+    /** Returns the keys that {@code in-use.lua} reads, as suffixes of the lock's key. */
+    byte[][] rivalSuffixes(boolean withCopies) {
+        return withCopies ? rivalAndCopy : rival;
     }
 
     String lockOf(String name) {

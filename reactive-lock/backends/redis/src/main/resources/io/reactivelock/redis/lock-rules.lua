@@ -23,7 +23,7 @@ local queue = loadfile('queue.lua')(time)
 local MAX_DEAD = 64      -- how many dead waiters one batch removes
 local MAX_DUE = 100      -- how many locks one heartbeat reports
 local SILENCE = 5000000  -- a client without a heartbeat for so many µs is dead
-local SHARD_CHECK = 1000 -- the longest check interval in ms, if heartbeats cannot watch the locks
+local OWN_CHECK = 1000   -- the longest check interval in ms, if heartbeats cannot keep a waiter informed
 local NO_HOLDER = '...'
 
 local call, try = redis.call, redis.pcall
@@ -188,7 +188,9 @@ local function parse_attempt(command, terms)
   local stretch = tonumber(heartbeats)
   interval, heartbeats = tonumber(interval), heartbeats == '1'
   if heartbeats and not watched_key then -- shards behind one address: the waiter has to check, as in a Cluster
-    interval, heartbeats = math.min(interval, SHARD_CHECK), false
+    interval, heartbeats = math.min(interval, OWN_CHECK), false
+  elseif interval and KEEPS_COPIES then -- a queue has no copy, so only its waiters can restore it after an eviction
+    interval, stretch = heartbeats and math.min(interval, OWN_CHECK) or interval, 0
   end
   return {
     holder = sub(command, 1, 16), expiry = expiry, retention = sub(command, 17), floor = floor, count = count,
@@ -306,6 +308,9 @@ local function execute(key, value, command, terms)
     end
     return '0' -- a foreign value has replaced the lock, so this holder has nothing to release
   elseif is_attempt then
+    if not value and loadfile('in-use.lua')(key .. ':permits', time) then
+      error('LOCKNAME permits have this name', 0)
+    end
     return attempt(lock, parse_attempt(command, terms))
   elseif command == '?' then
     return check(lock)

@@ -21,8 +21,8 @@
 --          -<code> <text>                                       failed
 --        The lines of publish.lua follow.
 --
--- A lean batch has several commands, and declares only their own keys. It ends before the first command that needs more
--- than the fast path, so its reply can have fewer lines. The client repeats the rest with all keys.
+-- A lean batch has several commands, and declares no queue or shared key. It ends before the first command that needs
+-- more than the fast path, so its reply can have fewer lines. The client repeats the rest with all keys.
 --
 -- This file is the fast path: it takes and releases an uncontended lock, and confirms a hand-off of one token, because
 -- the new holder's work waits for that. It passes all other cases to lock-rules.lua.
@@ -52,13 +52,14 @@ for i = 1, count do
       command = sub(command, 1, 23)
     end
     local released_by = expiry and time and #command == 23 -- if the lock is free, and the time is a new token
-      and (not value and '-...' or size == 20 and value < time and match(value, '^[0-9]+(%-...)$'))
+      and (not value and not loadfile('in-use.lua')(key .. ':permits', time) and '-...'
+        or size == 20 and value < time and match(value, '^[0-9]+(%-...)$'))
     if released_by and not try('PSETEX', key, expiry, time .. released_by .. command).err then
       reply = time
     elseif (size == 43 or size == 44) and expiry and time and #command == 23 and find(value, command, 21, true) == 21
       and (tonumber(try('PTTL', key)) or 0) > sub(command, 17) * 1000 and not try('PSETEX', key, expiry, value).err then
       reply = sub(value, 1, 16) .. (size == 44 and ' 1 1' or '') -- the holder's running lease keeps its token
-    elseif count > 1 and #keys == count then
+    elseif count > 1 and sub(keys[#keys], -8) ~= ':watched' then
       return table.concat(commands, '\n', 1, i - 1)
     else
       execute = execute or loadfile('lock-rules.lua')(time)

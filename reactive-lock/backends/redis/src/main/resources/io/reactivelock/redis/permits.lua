@@ -20,9 +20,8 @@ local time                 -- server time in µs, 16 digits; read once per batch
 local terms, lease, expiry -- the last terms for a free name, and their lease and key expiry; nil with a token floor
 local execute, series      -- permit-rules.lua, once it is needed
 
--- Returns whether the name of these permits is also in use for a lock, which would not exclude their holders.
 local function has_lock(key)
-  return (tonumber(try('PTTL', sub(key, 1, -#':permits' - 1))) or 0) > 0
+  return loadfile('in-use.lua')(sub(key, 1, -#':permits' - 1), time)
 end
 
 while #replies < #ARGV do

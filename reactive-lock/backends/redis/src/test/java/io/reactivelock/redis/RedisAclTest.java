@@ -164,7 +164,7 @@ class RedisAclTest {
 
     private static List<LockBackend> kinds(RedisLockBackend backend) {
         return List.of(
-                backend.permits().orElseThrow(), // first, because permits are refused once a lock has their name
+                backend.keyPrefix("lock:shared").permits().orElseThrow(),
                 backend,
                 backend.keyPrefix("lock:new").legacyKeyPrefix("lock:old"));
     }

@@ -2,6 +2,7 @@ package io.reactivelock.redis;
 
 import static io.reactivelock.Answers.untilAnswered;
 import static io.reactivelock.Grants.holder;
+import static io.reactivelock.Grants.token;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.get;
 import static io.reactivelock.Waiting.waitUntil;
@@ -73,6 +74,16 @@ class RedisClusterLocksTest {
         backend.close().block(PATIENCE);
         client.shutdown(Duration.ZERO, Duration.ofSeconds(2));
         cluster.close();
+    }
+
+    @Test
+    @DisplayName("I9: a lock is refused while its name has permits")
+    void refusesALockWithTheNameOfPermits() {
+        token(get(backend.permits().orElseThrow().tryAcquire(command("shared", holder()))));
+
+        StepVerifier.create(backend.tryAcquire(command("shared", holder())))
+                .expectErrorSatisfies(e -> assertThat(e).hasMessageContaining("would not exclude each other"))
+                .verify(PATIENCE);
     }
 
     @ParameterizedTest

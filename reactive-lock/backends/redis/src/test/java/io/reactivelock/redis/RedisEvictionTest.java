@@ -17,6 +17,7 @@ import io.lettuce.core.AclSetuserArgs;
 import io.lettuce.core.protocol.CommandType;
 import io.reactivelock.Holder;
 import io.reactivelock.LockBackendException;
+import io.reactivelock.Permits;
 import io.reactivelock.spi.AcquireCommand;
 import io.reactivelock.spi.AttemptResult;
 import io.reactivelock.spi.ListedHold;
@@ -46,6 +47,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import reactor.core.publisher.Flux;
 
@@ -190,6 +192,55 @@ class RedisEvictionTest {
         assertThat(copies()).containsExactly(fixture.lockKey("held") + ScriptKeys.COPY);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"locks", "permits"})
+    @DisplayName("D5: a full server loses the copy of an ended lease long before its key expires, and keeps the others")
+    void deletesTheCopiesOfEndedLeases(String kind) {
+        LockBackend backend = backend(kind);
+        token(get(backend.tryAcquire(command("held", first))));
+        token(get(backend.tryAcquire(new AcquireCommand("ended", first, Duration.ofMillis(1), 0, 1))));
+        for (Duration time : List.of(LEASE, Duration.ofMillis(1))) {
+            token(get(
+                    backend("permits").tryAcquire(new AcquireCommand("two", holder(), time, 0, 1, new Permits(1, 2)))));
+        }
+        fixture.redis().configSet("maxmemory", "1");
+
+        waitUntil("the sweep", () -> {
+            backend.tryAcquire(command("held", holder())).onErrorComplete().block(PATIENCE);
+            return copies().stream().noneMatch(copy -> copy.contains("{ended}"));
+        });
+
+        assertThat(copies()).hasSize(2);
+    }
+
+    @Test
+    @DisplayName("D5: a waiter asks again within a second, because nothing else restores an evicted queue")
+    void restoresAnEvictedQueue() {
+        Holder waiter = holder();
+        fixture.tryAcquire("a", first);
+        assertThat(get(fixture.backend.enqueue(command("a", waiter), CHECK)))
+                .isInstanceOfSatisfying(
+                        AttemptResult.Queued.class,
+                        queued -> assertThat(queued.checkAfter()).isEqualTo(Duration.ofSeconds(1)));
+
+        evict();
+        fixture.release("a", first);
+
+        assertThat(get(fixture.backend.enqueue(command("a", waiter), CHECK))).isInstanceOf(AttemptResult.Granted.class);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"locks, permits", "permits, locks"})
+    @DisplayName("D5, I9: an evicted lease still keeps the other kind from using its name")
+    void refusesTheNameOfAnEvictedLease(String held, String other) {
+        token(get(backend(held).tryAcquire(command("a", first))));
+
+        evict();
+
+        assertThatThrownBy(() -> get(backend(other).tryAcquire(command("a", holder()))))
+                .hasMessageContaining("would not exclude each other");
+    }
+
     @Test
     @DisplayName("D5: a server that hides its policy counts as one that evicts")
     void keepsCopiesIfThePolicyIsHidden() {
@@ -298,7 +349,7 @@ class RedisEvictionTest {
 
     @Nested
     @Tag("nightly")
-    class Locks implements WaitQueueContract, LockNotesContract, RedisDirectoryContract {
+    class OfLocks implements WaitQueueContract, LockNotesContract, RedisDirectoryContract {
         @Override
         public LockBackend backend() {
             return fixture.backend;
@@ -312,7 +363,7 @@ class RedisEvictionTest {
 
     @Nested
     @Tag("nightly")
-    class Permits implements PermitHandOffContract, RedisDirectoryContract {
+    class OfPermits implements PermitHandOffContract, RedisDirectoryContract {
         @Override
         public LockBackend backend() {
             return fixture.backend.permits().orElseThrow();
