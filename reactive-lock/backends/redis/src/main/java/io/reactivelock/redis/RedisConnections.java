@@ -44,8 +44,8 @@ final class RedisConnections {
     final MasterCheck commandsMaster;
     final MasterCheck renewalsMaster;
 
-    /** Runs the alarms of all backends on these connections. */
-    final Scheduler timer = Alarm.newTimer();
+    /** Tells the time, and runs the alarms of all backends on these connections. */
+    final Scheduler timer;
 
     final EvictionPolicy eviction = new EvictionPolicy();
 
@@ -58,11 +58,13 @@ final class RedisConnections {
      * @param shutdown shuts down the clients that the backend has created
      */
     private RedisConnections(
+            Scheduler timer,
             RedisTopology topology,
             LazyConnection<? extends StatefulConnection<String, String>> commands,
             LazyConnection<? extends StatefulConnection<String, String>> renewals,
             @Nullable LazyConnection<? extends StatefulRedisPubSubConnection<String, String>> pubSub,
             Mono<Void> shutdown) {
+        this.timer = timer;
         this.topology = topology;
         this.discovered = new AtomicReference<>(topology);
         this.commandsMaster = MasterCheck.of(topology);
@@ -85,6 +87,7 @@ final class RedisConnections {
         RedisClient renewing = RedisClient.create(uri);
         String server = FailureText.address(uri);
         return new RedisConnections(
+                Alarm.newTimer(),
                 RedisTopology.ONE_MASTER,
                 LazyConnection.owned(server, () -> client.connectAsync(StringCodec.UTF8, uri)),
                 LazyConnection.owned(server, () -> renewing.connectAsync(StringCodec.UTF8, uri)),
@@ -93,7 +96,12 @@ final class RedisConnections {
     }
 
     static RedisConnections of(RedisClient client) {
+        return of(client, Alarm.newTimer());
+    }
+
+    static RedisConnections of(RedisClient client, Scheduler timer) {
         return new RedisConnections(
+                timer,
                 RedisTopology.ONE_MASTER,
                 onOwnThread(client, () -> client.connect(StringCodec.UTF8)),
                 onOwnThread(client, () -> client.connect(StringCodec.UTF8)),
@@ -103,6 +111,7 @@ final class RedisConnections {
 
     static RedisConnections of(RedisClusterClient client) {
         return new RedisConnections(
+                Alarm.newTimer(),
                 RedisTopology.CLUSTER,
                 afterRefresh(client, () -> client.connectAsync(StringCodec.UTF8)),
                 afterRefresh(client, () -> client.connectAsync(StringCodec.UTF8)),
@@ -118,12 +127,18 @@ final class RedisConnections {
         var givenCommands = LazyConnection.given(commands);
         var givenRenewals = LazyConnection.given(renewals);
         RedisSignals.requireCodec(Objects.requireNonNull(pubSub, "pubSub"));
-        return new RedisConnections(topology, givenCommands, givenRenewals, LazyConnection.given(pubSub), Mono.empty());
+        return new RedisConnections(
+                Alarm.newTimer(), topology, givenCommands, givenRenewals, LazyConnection.given(pubSub), Mono.empty());
     }
 
     static RedisConnections polling(RedisTopology topology, StatefulConnection<String, String> connection) {
         return new RedisConnections(
-                topology, LazyConnection.given(connection), LazyConnection.given(connection), null, Mono.empty());
+                Alarm.newTimer(),
+                topology,
+                LazyConnection.given(connection),
+                LazyConnection.given(connection),
+                null,
+                Mono.empty());
     }
 
     /**

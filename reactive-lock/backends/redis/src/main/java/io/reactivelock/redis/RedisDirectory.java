@@ -47,7 +47,12 @@ final class RedisDirectory implements LockDirectory, LockListing {
     private RedisDirectory(RedisConnections connections, ScriptKeys keys, RedisScript script) {
         this.connections = connections;
         this.batcher = new CommandBatcher(
-                connections.commands, connections.commandsMaster, connections.eviction, keys, script);
+                connections.commands,
+                connections.commandsMaster,
+                connections.eviction,
+                keys,
+                script,
+                connections.timer);
         this.scan = new KeyScan(keys.patterns(false));
         this.scanWithCopies = new KeyScan(keys.patterns(true));
     }

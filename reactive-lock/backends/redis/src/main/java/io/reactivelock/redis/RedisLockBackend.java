@@ -61,7 +61,7 @@ public final class RedisLockBackend implements LockBackend, WaitQueue {
         this.queue = new RedisWaitQueue(connections, locks);
     }
 
-    private static RedisLockBackend on(RedisConnections connections) {
+    static RedisLockBackend on(RedisConnections connections) {
         return new RedisLockBackend(connections, RedisOptions.DEFAULTS);
     }
 

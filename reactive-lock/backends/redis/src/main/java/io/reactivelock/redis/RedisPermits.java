@@ -38,7 +38,7 @@ final class RedisPermits extends ScriptBackend implements WaitQueue {
     RedisPermits(RedisConnections connections, RedisOptions options, String channel, Mono<Void> ping, Scheduler timer) {
         super(connections, options, ScriptKeys.ofPermits(connections.discovered, options.keyPrefix()), SCRIPT, channel);
         this.renewals = new CommandBatcher(
-                connections.renewals, connections.renewalsMaster, connections.eviction, batcher.keys, SCRIPT);
+                connections.renewals, connections.renewalsMaster, connections.eviction, batcher.keys, SCRIPT, timer);
         this.ping = ping;
         this.directory = RedisDirectory.ofPermits(connections, batcher.keys);
         LocalTurns turns = new LocalTurns();

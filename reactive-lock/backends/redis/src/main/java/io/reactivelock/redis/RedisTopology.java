@@ -17,7 +17,7 @@ enum RedisTopology {
     /** The most commands in one batch, so that it occupies Redis for less than a millisecond. */
     final int maxBatchSize;
 
-    /** With this many batches in flight, further commands wait. A full batch is sent in any case. */
+    /** With this many batches in flight, further commands may wait. A full batch is sent in any case. */
     final int maxBatchesInFlight;
 
     RedisTopology(int maxBatchSize, int maxBatchesInFlight) {

@@ -52,7 +52,12 @@ abstract class ScriptBackend implements LockBackend {
             RedisConnections connections, RedisOptions options, ScriptKeys keys, RedisScript script, String channel) {
         this.options = options;
         this.batcher = new CommandBatcher(
-                connections.commands, connections.commandsMaster, connections.eviction, keys, script);
+                connections.commands,
+                connections.commandsMaster,
+                connections.eviction,
+                keys,
+                script,
+                connections.timer);
         this.channel = channel;
         this.sweep = new CopySweep(options.keyPrefix(), connections);
     }

@@ -44,11 +44,15 @@ import reactor.core.Disposable;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
+import reactor.test.scheduler.VirtualTimeScheduler;
 
 /** How commands are batched, ordered and isolated from each other's failures, on a dedicated server. */
 @Tag("nightly")
 class CommandBatcherTest {
     private static final Pattern EVALSHA = Pattern.compile("cmdstat_evalsha:calls=\\d+,usec=(\\d+)");
+
+    /** Stands still unless a test moves it, so that each reply is as quick as on loopback. */
+    private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
 
     private RedisServer server;
     private RedisFixture fixture;
@@ -62,7 +66,7 @@ class CommandBatcherTest {
         fixture = new RedisFixture(server);
         proxy = TcpProxy.to(server.host(), server.port());
         client = RedisClient.create(RedisURI.create(proxy.host(), proxy.port()));
-        backend = RedisLockBackend.create(client).keyPrefix(fixture.prefix);
+        backend = RedisLockBackend.on(RedisConnections.of(client, time)).keyPrefix(fixture.prefix);
         backend.connect().block(PATIENCE);
         get(cycle("warm"));
     }
@@ -94,6 +98,23 @@ class CommandBatcherTest {
 
         // two single calls, and the two halves of the other commands
         assertThat(cost).containsEntry("evalsha", 4L).containsEntry("time", 4L);
+    }
+
+    @Test
+    @DisplayName("on a network, commands of any thread reach Redis while the earlier replies are on their way")
+    void waitsForNoReplyOnANetwork() {
+        time.advanceTimeBy(Duration.ofSeconds(1)); // forgets the quick replies
+        proxy.holdReplies();
+        Mono<List<AttemptResult>> results = Flux.range(0, 12)
+                .flatMap(i -> backend.tryAcquire(command("n" + i, holder())).subscribeOn(Schedulers.boundedElastic()))
+                .collectList()
+                .cache();
+        results.subscribe();
+
+        waitUntil("all attempts have reached Redis", () -> fixture.held().size() == 12);
+
+        proxy.heal();
+        assertThat(get(results)).hasSize(12).allMatch(Granted.class::isInstance);
     }
 
     @Test
