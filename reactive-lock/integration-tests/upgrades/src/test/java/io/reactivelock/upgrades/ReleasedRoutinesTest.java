@@ -31,7 +31,7 @@ class ReleasedRoutinesTest {
                 : ReleasedSql.postgresGuard(ReleasedSql.PREVIOUS);
 
         assertThat(changed(released, script(database)))
-                .as("routines that have changed since the release; raise the suffix of all routines")
+                .as("routines that have changed since the release; raise their suffixes")
                 .isEmpty();
     }
 

@@ -18,7 +18,7 @@ enum FenceFunction {
     ENFORCE_3(Routine.SHARED, "regclass", "text", "int4"),
     ENTER(Routine.PROCEDURE, "text", "int8", "text"),
     ENTER_PREPARED("text", "int8", "text"),
-    ENTER_SESSION("text", "int8", "text", "int4"),
+    ENTER_SESSION(Routine.FUNCTION_V2, "text", "int8", "text", "int4"),
     EXPLAIN_REFUSAL("text", "int8", "text"),
 
     FORGET(Routine.SHARED, "interval", "int4"),
@@ -31,13 +31,14 @@ enum FenceFunction {
     OPERATION_NAME(Routine.SHARED, "text"),
     REFUSED("text", "int8", "text"),
     REMEMBER("text", "text", "text"),
-    SHARE("text", "int8", "bool"),
+    SHARE(Routine.FUNCTION_V2, "text", "int8", "bool"),
     STILL_PASSED(Routine.PROCEDURE),
     TRY_ADVANCE("text", "int8", "text");
 
-    /** The script explains which routines have the schema version in their names. */
+    /** The script explains which routines have a version in their names. */
     private enum Routine {
         FUNCTION("SELECT ", "fencing_guard_%s_v1"),
+        FUNCTION_V2("SELECT ", "fencing_guard_%s_v2"),
         PROCEDURE("CALL ", "fencing_guard3_%s_v1"),
         SHARED("SELECT ", "fencing_guard_%s");
 

@@ -32,7 +32,7 @@ final class OpeningRequest {
     private static final Routine ENTER = Routine.of("enter", ParameterRewriter.LEASE);
     private static final Routine LOCK = Routine.of("lock", ParameterRewriter.LEASE_AND_TIMEOUTS);
     private static final String SHARE =
-            "SELECT WHERE fencing_guard_share_v1($1::pg_catalog.text, $2::pg_catalog.int8, %s) ISNULL";
+            "SELECT WHERE fencing_guard_share_v2($1::pg_catalog.text, $2::pg_catalog.int8, %s) ISNULL";
     private static final String SHARE_ALWAYS = SHARE.formatted(true);
     private static final String SHARE_AFTER_WRITE = SHARE.formatted(false);
 
