@@ -52,8 +52,9 @@ final class FenceCleanup {
     }
 
     /**
-     * Like {@link #run}, but keeps the floor below the token of every young fence. A held lease keeps its fences young,
-     * and can thus still advance new resources. The floor row must exist.
+     * Like {@link #run}, but keeps the floor below all recent timestamps, and leaves its time alone. The refreshed
+     * fence of a lease that has outlasted the age does not count, or it would keep all later fences. The floor row must
+     * exist.
      */
     Mono<Long> runBelowYoungFences() {
         return steps.query(sql.highestBelowYoung(ageSeconds))

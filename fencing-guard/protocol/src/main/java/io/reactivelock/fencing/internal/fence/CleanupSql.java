@@ -14,7 +14,10 @@ public interface CleanupSql {
      */
     String batch(long age, long upTo, String after);
 
-    /** Returns a query for the highest token below those of all fences that have not reached an age, or for 0. */
+    /**
+     * Returns a query for the highest token of the fences that have reached an age, or for 0. It must be below each
+     * younger fence whose token is a timestamp within that age, or without such fences, below the highest younger one.
+     */
     String highestBelowYoung(long age);
 
     /** Returns the statement that raises the floor row to a token, and keeps its time. */

@@ -26,9 +26,11 @@ record PostgresCleanupSql(PostgresDialect dialect) implements CleanupSql {
     @Override
     public String highestBelowYoung(long age) {
         return "SELECT COALESCE(pg_catalog.max(token), 0) FROM fencing_guard WHERE resource OPERATOR(pg_catalog.<>) ''"
-                + " AND token OPERATOR(pg_catalog.<) (SELECT pg_catalog.min(token) FROM fencing_guard"
-                + " WHERE resource OPERATOR(pg_catalog.<>) '' AND advanced_at OPERATOR(pg_catalog.>=) (" + cutoff(age)
-                + "))";
+                + " AND advanced_at OPERATOR(pg_catalog.<) (" + cutoff(age) + ") AND token OPERATOR(pg_catalog.<) ("
+                + "SELECT COALESCE(pg_catalog.min(token) FILTER (WHERE (token OPERATOR(pg_catalog./) 1000000)"
+                + " OPERATOR(pg_catalog.>=) pg_catalog.date_part('epoch', " + cutoff(age) + ")), pg_catalog.max(token))"
+                + " FROM fencing_guard WHERE resource OPERATOR(pg_catalog.<>) ''"
+                + " AND advanced_at OPERATOR(pg_catalog.>=) (" + cutoff(age) + "))";
     }
 
     @Override
