@@ -71,7 +71,7 @@ abstract class VertxContract<D extends GuardDatabase> extends GuardContract<D> {
         assertThat(view.options()).isSameAs(future.options());
         assertThat(view.highestToken(resource).block(PATIENCE)).isEqualTo(first);
         assertThat(view.highestToken(resource + "x").block(PATIENCE)).isNull();
-        assertThat(view.fenceOff(resource + "x", first.value()).block(PATIENCE)).isFalse();
+        assertThat(view.fenceOff(resource + "x", first.value()).block(PATIENCE)).isTrue();
 
         assertThat(view.fenceOff(resource, first.value()).block(PATIENCE)).isTrue();
 
