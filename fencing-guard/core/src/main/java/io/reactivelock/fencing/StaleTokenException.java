@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
  * The rejection of a token, because the storage has seen a higher token, or the same token from another holder. The
  * token's lease has ended, and a later holder has taken over. Nothing was written, and a retry with this token fails
  * again. Stop, or acquire the lock again.
+ *
+ * <p>A token is also rejected if the database has lost its advance, because an earlier holder may have written since.
  */
 public final class StaleTokenException extends FencingException {
     private static final long serialVersionUID = 1L;
@@ -21,20 +23,26 @@ public final class StaleTokenException extends FencingException {
      *
      * @param resource the resource of the write
      * @param presented the value of the rejected token
-     * @param highest the highest value that the storage has accepted
+     * @param highest the highest value that the storage has accepted, or 0 if it has lost the token's advance
      * @param cause the driver's exception, or null
      */
     public StaleTokenException(String resource, long presented, long highest, @Nullable Throwable cause) {
         super(
-                presented == highest
-                        ? "token " + presented + " of resource '" + FencingGuardException.excerpt(resource)
-                                + "' belongs to another holder, or was revoked" + NEXT_STEP
-                        : "token " + presented + " of resource '" + FencingGuardException.excerpt(resource)
-                                + "' is stale: the highest is " + highest + NEXT_STEP,
+                "token " + presented + " of resource '" + FencingGuardException.excerpt(resource) + "' "
+                        + reason(presented, highest) + NEXT_STEP,
                 cause);
         this.resource = Objects.requireNonNull(resource, "resource");
         this.presented = presented;
         this.highest = highest;
+    }
+
+    private static String reason(long presented, long highest) {
+        if (highest < presented) {
+            return "has lost its advance in a crash or failover of the database";
+        }
+        return highest == presented
+                ? "belongs to another holder, or was revoked"
+                : "is stale: the highest is " + highest;
     }
 
     /** {@return the resource of the write} */
@@ -47,7 +55,7 @@ public final class StaleTokenException extends FencingException {
         return presented;
     }
 
-    /** {@return the highest value that the storage has accepted; a new token must be above it} */
+    /** {@return the highest value that the storage has accepted, or 0 after a lost advance} */
     public long highest() {
         return highest;
     }

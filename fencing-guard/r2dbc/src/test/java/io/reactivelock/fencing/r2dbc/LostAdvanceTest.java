@@ -9,7 +9,7 @@ import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
-import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.testservers.PostgresCopy;
 import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpProxy;
@@ -244,7 +244,9 @@ class LostAdvanceTest {
                         .block(PATIENCE);
             }
 
-            GuardContract.assertFails(run(call, lease, pool), Kind.PERMANENT, lease.name(), "advance");
+            assertThat(GuardContract.failure(run(call, lease, pool)))
+                    .isInstanceOf(StaleTokenException.class)
+                    .hasMessageContainingAll(lease.name(), "has lost its advance", "acquire the lock again");
 
             assertThat(fence(pool, lease)).isEqualTo(fence);
             assertThat(written(pool, lease)).isZero();

@@ -1,5 +1,6 @@
 package io.reactivelock.fencing.internal.postgresql;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.fencing.FencingException;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
@@ -7,7 +8,9 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.session.FenceErrors;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.tokens.KnownTokens;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -23,6 +26,10 @@ public final class PostgresErrors {
     /** The message of {@code fencing_guard_stale}. A resource can contain any character. */
     private static final Pattern STALE =
             Pattern.compile("token (\\d+) of resource \"(.*)\" is stale: the highest is (\\d+)", Pattern.DOTALL);
+
+    /** The messages for a fence that is missing or lower. Only the latter has the token. */
+    private static final Pattern NOT_ADVANCED = Pattern.compile(
+            "(?:token (\\d+) of )?resource \"(.*)\" (?:has no fence row|was not advanced)", Pattern.DOTALL);
 
     private static final String OBJECTS = "fencing_guard";
 
@@ -222,7 +229,8 @@ public final class PostgresErrors {
         }
         return switch (state) {
             case "FG001" -> stale(message, cause);
-            case "FG002", "FG003", "FG004", "FG005", "FG006", "FG008", "FG009" ->
+            case "FG002", "FG004" -> notAdvanced(message, cause);
+            case "FG003", "FG005", "FG006", "FG008", "FG009" ->
                 new FencingGuardException(Kind.PERMANENT, message, cause);
             case "FG007" -> FenceErrors.transactionEnded(what);
             case "25P01" -> FenceErrors.autoCommit(what);
@@ -270,6 +278,21 @@ public final class PostgresErrors {
             case COMMIT ->
                 failed(what, Kind.UNKNOWN, "no reply, so it may have been committed: " + message + CHECK_DATA, cause);
         };
+    }
+
+    /** The server cannot tell a forgotten advance from one that a crash has lost, but this process can. (E2) */
+    private static FencingException notAdvanced(String message, Throwable cause) {
+        Matcher refusal = NOT_ADVANCED.matcher(message);
+        OptionalLong lost = !refusal.find()
+                ? OptionalLong.empty()
+                : KnownTokens.unflushed()
+                        .filter(token -> refusal.group(2).equals(token.lock()))
+                        .mapToLong(FencingToken::value)
+                        .filter(value -> refusal.group(1) == null || value == Long.parseLong(refusal.group(1)))
+                        .max();
+        return lost.isPresent()
+                ? new StaleTokenException(refusal.group(2), lost.getAsLong(), 0, cause)
+                : new FencingGuardException(Kind.PERMANENT, message, cause);
     }
 
     private static FencingException stale(String message, Throwable cause) {

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -191,6 +192,17 @@ public final class KnownTokens {
     public static boolean isFenced(FencingToken token) {
         TokenState state = find(token);
         return state != null && !state.advances().isEmpty();
+    }
+
+    /** Returns the tokens whose advance a crash can have lost. It reads the whole table, so only an error may ask. */
+    public static Stream<FencingToken> unflushed() {
+        return TABLE.values().stream()
+                .filter(entry -> entry.state.hasAdvance(Advance::isUnflushed))
+                .<FencingToken>mapMulti((entry, tokens) -> {
+                    if (entry.subject() instanceof FencingToken token) {
+                        tokens.accept(token);
+                    }
+                });
     }
 
     /** Returns the state of a token, and creates it if there is none. */
