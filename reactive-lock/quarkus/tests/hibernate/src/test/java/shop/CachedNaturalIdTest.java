@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
 import io.quarkus.arc.Unremovable;
-import io.quarkus.test.QuarkusUnitTest;
+import io.quarkus.test.QuarkusExtensionTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.quarkustests.ShopServers;
@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @QuarkusTestResource(value = ShopServers.class, restrictToAnnotatedClass = true)
 class CachedNaturalIdTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = new QuarkusUnitTest()
+    static final QuarkusExtensionTest APPLICATION = new QuarkusExtensionTest()
             .withEmptyApplication()
             .assertException(failure -> assertThat(failure)
                     .hasStackTraceContaining("the natural IDs of [shop.CachedNaturalIdTest$Label]")

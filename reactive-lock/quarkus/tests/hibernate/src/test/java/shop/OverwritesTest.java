@@ -7,7 +7,7 @@ import io.quarkus.arc.Arc;
 import io.quarkus.arc.InjectableContext;
 import io.quarkus.arc.ManagedContext;
 import io.quarkus.narayana.jta.QuarkusTransaction;
-import io.quarkus.test.QuarkusUnitTest;
+import io.quarkus.test.QuarkusExtensionTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.quarkustests.ShopServers;
@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @QuarkusTestResource(value = ShopServers.class, restrictToAnnotatedClass = true)
 class OverwritesTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = new QuarkusUnitTest().withEmptyApplication();
+    static final QuarkusExtensionTest APPLICATION = new QuarkusExtensionTest().withEmptyApplication();
 
     @Entity(name = "Crate")
     public static class Crate {

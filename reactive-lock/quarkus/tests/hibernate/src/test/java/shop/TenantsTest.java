@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.agroal.api.AgroalPoolInterceptor;
 import io.quarkus.hibernate.orm.PersistenceUnitExtension;
 import io.quarkus.hibernate.orm.runtime.tenant.TenantResolver;
-import io.quarkus.test.QuarkusUnitTest;
+import io.quarkus.test.QuarkusExtensionTest;
 import io.quarkus.test.common.QuarkusTestResource;
 import io.quarkus.test.common.QuarkusTestResourceLifecycleManager;
 import io.reactivelock.blocking.HeldLock;
@@ -40,7 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @QuarkusTestResource(value = TenantsTest.Database.class, restrictToAnnotatedClass = true)
 class TenantsTest {
     @RegisterExtension
-    static final QuarkusUnitTest APPLICATION = new QuarkusUnitTest()
+    static final QuarkusExtensionTest APPLICATION = new QuarkusExtensionTest()
             .withEmptyApplication()
             .overrideConfigKey("quarkus.hibernate-orm.multitenant", "SCHEMA")
             .overrideConfigKey("quarkus.datasource.jdbc.initial-size", "3")

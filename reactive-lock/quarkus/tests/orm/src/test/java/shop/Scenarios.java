@@ -1,5 +1,6 @@
 package shop;
 
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quarkus.scheduler.Scheduled;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
@@ -7,7 +8,9 @@ import io.reactivelock.Lease;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.quarkus.Locked;
+import jakarta.enterprise.inject.Produces;
 import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
 import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
 import jakarta.ws.rs.POST;
@@ -22,6 +25,12 @@ public class Scenarios {
 
     @Inject
     JdbcFencingGuard guard;
+
+    @Produces
+    @Singleton
+    static SimpleMeterRegistry meters() {
+        return new SimpleMeterRegistry();
+    }
 
     @Locked("item:{sku}")
     @Transactional

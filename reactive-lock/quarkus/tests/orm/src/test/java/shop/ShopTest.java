@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.quarkus.narayana.jta.QuarkusTransaction;
 import io.quarkus.test.TestTransaction;
 import io.quarkus.test.common.QuarkusTestResource;
@@ -16,6 +18,7 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.quarkustests.ShopServers;
 import io.reactivelock.recipes.JobRun;
 import io.reactivelock.recipes.LockedJob;
+import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Inject;
 import jakarta.transaction.Status;
 import java.net.URI;
@@ -26,6 +29,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import org.eclipse.microprofile.health.HealthCheck;
+import org.eclipse.microprofile.health.HealthCheckResponse;
+import org.eclipse.microprofile.health.Readiness;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -50,6 +56,13 @@ class ShopTest {
 
     @Inject
     LockClient locks;
+
+    @Inject
+    SimpleMeterRegistry meters;
+
+    @Inject
+    @Readiness
+    Instance<HealthCheck> readiness;
 
     private String sku;
     private String other;
@@ -223,22 +236,26 @@ class ShopTest {
         scenarios.restock();
 
         assertThat(Item.count("sku like 'restocked-%'")).isEqualTo(1);
-        assertThat(send("GET", "/q/metrics").join().body())
-                .containsPattern("reactive_lock_job_runs_total.*job:restock.*succeeded.* 1.0")
-                .containsPattern("reactive_lock_job_runs_total.*job:restock.*skipped.* 1.0");
+        for (String outcome : List.of("succeeded", "skipped")) {
+            assertThat(meters.get("reactive.lock.job.runs").counters())
+                    .filteredOn(runs -> runs.getId().toString().matches(".*job:restock.*" + outcome + ".*"))
+                    .extracting(Counter::count)
+                    .contains(1.0);
+        }
     }
 
     @Test
     void reportsReadinessAndMeters() {
         shop.sell(sku);
 
-        assertThat(send("GET", "/q/metrics").join().body())
-                .containsPattern("reactive_lock_acquire_seconds_count.*\"item\"")
-                .contains("fencing_guard_advance_seconds_count");
+        assertThat(meters.getMetersAsString())
+                .containsPattern("reactive.lock.acquire\\(TIMER.*'item'")
+                .contains("fencing.guard.advance(TIMER");
         await().atMost(PATIENCE)
-                .untilAsserted(
-                        () -> assertThat(send("GET", "/q/health/ready").join().body())
-                                .containsPattern("\"reactiveLock\",\\s*\"status\": \"UP\""));
+                .untilAsserted(() -> assertThat(readiness.stream().map(HealthCheck::call))
+                        .filteredOn(check -> check.getName().equals("reactiveLock"))
+                        .extracting(HealthCheckResponse::getStatus)
+                        .containsExactly(HealthCheckResponse.Status.UP));
     }
 
     /** The sale takes its snapshot before the inner transaction commits. */

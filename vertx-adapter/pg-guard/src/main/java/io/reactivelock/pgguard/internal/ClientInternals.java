@@ -10,11 +10,14 @@ import io.reactivelock.shared.internal.reflection.ForeignMember;
 import io.reactivelock.shared.internal.reflection.ForeignType;
 import io.reactivelock.shared.internal.reflection.HiddenPart;
 import io.vertx.core.Context;
+import io.vertx.core.Future;
+import io.vertx.core.internal.CloseableResource;
 import io.vertx.core.net.NetSocket;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.PoolOptions;
 import io.vertx.sqlclient.SqlConnectOptions;
 import io.vertx.sqlclient.SqlConnection;
+import java.time.Duration;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Optional;
@@ -108,21 +111,41 @@ public final class ClientInternals {
     }
 
     /**
-     * Replaces the pool to which a pool of Vert.x 4 passes its calls.
+     * Replaces the pool to which a pool passes its calls.
      *
      * @param decorator returns a pool that is also a {@link Supplier} of its argument
      */
     public static void decorate(Pool pool, UnaryOperator<Pool> decorator) throws ReflectiveOperationException {
-        if (!(DELEGATE.of(pool) instanceof Pool inner)) {
+        Object layer = DELEGATE.of(pool);
+        if (layer instanceof Pool inner) {
+            DELEGATE.set(pool, decorator.apply(inner));
+        } else if (RESOURCE.of(layer) instanceof Pool inner) {
+            DELEGATE.set(pool, DecoratedResource.of(layer, decorator.apply(inner)));
+        } else {
             throw new NoSuchFieldException(DELEGATE.toString());
         }
-        DELEGATE.set(pool, decorator.apply(inner));
+    }
+
+    /** Vert.x 5.2 keeps the inner pool in a resource, which counts the users of a shared pool. */
+    private record DecoratedResource(CloseableResource<?> original, Pool get) implements CloseableResource<Pool> {
+        /** Has no type of Vert.x 5 in its signature, so that its caller also loads on older versions. */
+        static Object of(@Nullable Object original, Pool decorated) {
+            return new DecoratedResource((CloseableResource<?>) Objects.requireNonNull(original), decorated);
+        }
+
+        @Override
+        public Future<Void> shutdown(Duration timeout) {
+            return original.shutdown(timeout);
+        }
     }
 
     /** Returns the pool that {@link #decorate} wraps, before or after that call, or else the given pool. */
     public static Pool undecorated(Pool pool) {
         try {
             Object layer = DELEGATE.of(pool);
+            if (layer != null && RESOURCE.type().isInstance(layer)) {
+                layer = RESOURCE.of(layer);
+            }
             return (layer instanceof Supplier<?> decorator ? decorator.get() : layer) instanceof Pool inner
                     ? inner
                     : pool;

@@ -1,16 +1,14 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.pgguard.internal.ConnectionOwner;
+import io.smallrye.common.vertx.ContextLocals;
+import io.smallrye.common.vertx.VertxContext;
 import io.smallrye.mutiny.Uni;
-import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
-import io.vertx.core.Vertx;
-import io.vertx.core.impl.ContextInternal;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Transaction;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -22,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * savepoint could also undo the statements of a concurrent borrower.
  */
 final class JoinedTransaction {
+    private static final String KEY = JoinedTransaction.class.getName();
+
     private final ConnectionOwner session;
     private final AtomicInteger uncommittedParts = new AtomicInteger();
     private volatile boolean hasEnded;
@@ -37,7 +37,7 @@ final class JoinedTransaction {
             return body.get();
         }
         JoinedTransaction joined = new JoinedTransaction((ConnectionOwner) session);
-        Objects.requireNonNull(Vertx.currentContext()).putLocal(JoinedTransaction.class, joined);
+        ContextLocals.put(KEY, joined);
         return body.get().invoke(() -> {
             joined.hasEnded = true;
             if (joined.uncommittedParts.get() > 0) {
@@ -49,10 +49,7 @@ final class JoinedTransaction {
 
     /** Quarkus forbids the local data of a root context, on which unlocked code may use a pool. */
     static @Nullable JoinedTransaction current() {
-        Context context = Vertx.currentContext();
-        return context instanceof ContextInternal internal && internal.isDuplicate()
-                ? context.getLocal(JoinedTransaction.class)
-                : null;
+        return VertxContext.isOnDuplicatedContext() ? ContextLocals.get(KEY, null) : null;
     }
 
     /** Returns the transaction's connection for one borrower, or null if it belongs to another pool. */

@@ -10,7 +10,6 @@ import jakarta.enterprise.inject.build.compatible.spi.ClassConfig;
 import jakarta.enterprise.inject.build.compatible.spi.Discovery;
 import jakarta.enterprise.inject.build.compatible.spi.Enhancement;
 import jakarta.enterprise.inject.build.compatible.spi.Messages;
-import jakarta.enterprise.inject.build.compatible.spi.MethodConfig;
 import jakarta.enterprise.inject.build.compatible.spi.Registration;
 import jakarta.enterprise.inject.build.compatible.spi.ScannedClasses;
 import jakarta.enterprise.inject.build.compatible.spi.Synthesis;
@@ -27,17 +26,13 @@ import org.eclipse.microprofile.config.ConfigProvider;
 
 /** The build step. It is a standard CDI extension, so the module needs no Quarkus deployment artifact. */
 public final class LockedExtension implements BuildCompatibleExtension {
-    private static final String ORM = "io.quarkus.hibernate.orm.runtime.";
-
     private final List<Feature> features = Feature.present();
     private final Set<String> lockedClasses = new LinkedHashSet<>();
     private final Set<String> plainClasses = new LinkedHashSet<>();
     private final Set<String> injected = new HashSet<>();
     private final Set<String> provided = new HashSet<>();
     private final ProducerValidator producers = new ProducerValidator();
-    private boolean hasOrmBeans;
-    private boolean interceptsSessions;
-    private boolean interceptsRequestSessions;
+    private final SessionHooks sessions = new SessionHooks();
 
     @Discovery
     public void addBeans(ScannedClasses classes) {
@@ -54,8 +49,8 @@ public final class LockedExtension implements BuildCompatibleExtension {
         features.forEach(feature -> feature.beanClasses().forEach(classes::add));
         if (hasOrmOnJdbc()) {
             String own = getClass().getPackageName() + ".";
-            classes.add(own + "CacheBypass");
-            classes.add(own + "CacheBypass$Lookup");
+            classes.add(own + "TransactionSessions");
+            classes.add(own + "TransactionSessions$Original");
             Stream.of("", "$Lookup", "$Interception", "$Opened")
                     .forEach(part -> classes.add(own + "RequestSessions" + part));
             if (Settings.hasTenants(ConfigProvider.getConfig(), "schema")) {
@@ -74,25 +69,8 @@ public final class LockedExtension implements BuildCompatibleExtension {
     /** Compares the names of all classes, because ArC fails if the annotation lists a class that is absent. */
     @Enhancement(types = Object.class, withSubtypes = true)
     public void interceptSessionLookups(ClassConfig type) {
-        if (!hasOrmOnJdbc() || !type.info().name().startsWith(ORM)) {
-            return;
-        }
-        hasOrmBeans = true;
-        if (type.info().name().equals(ORM + "TransactionSessions")) {
-            for (MethodConfig method : type.methods()) {
-                if (Set.of("getSession", "getStatelessSession")
-                        .contains(method.info().name())) {
-                    method.addAnnotation(CacheBypass.Lookup.class);
-                    interceptsSessions = true;
-                }
-            }
-        } else if (type.info().name().startsWith(ORM + "RequestScoped")) {
-            for (MethodConfig method : type.methods()) {
-                if (method.info().name().equals("getOrCreateSession")) {
-                    method.addAnnotation(RequestSessions.Lookup.class);
-                    interceptsRequestSessions = true;
-                }
-            }
+        if (hasOrmOnJdbc()) {
+            sessions.install(type);
         }
     }
 
@@ -164,7 +142,7 @@ public final class LockedExtension implements BuildCompatibleExtension {
             messages.error("@Locked does not use the application's MutinyLockClient, so their locks may be in different"
                     + " stores; produce a LockClient instead");
         }
-        if (hasOrmBeans && !(interceptsSessions && interceptsRequestSessions) && !lockedClasses.isEmpty()) {
+        if (!lockedClasses.isEmpty() && sessions.areIncomplete()) {
             messages.error("With this version of Quarkus, @Locked cannot keep Hibernate's sessions from returning"
                     + " outdated entities; use a supported version");
         }

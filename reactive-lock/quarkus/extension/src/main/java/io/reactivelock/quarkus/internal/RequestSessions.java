@@ -110,7 +110,7 @@ class RequestSessions implements BlockingCall.Preparation {
                 return;
             }
             if (bypassesCache && restoreCaches == null) {
-                restoreCaches = CacheBypass.apply(session);
+                restoreCaches = TransactionSessions.bypassCaches(session);
             }
             List<FencingToken> tokens =
                     held.stream().map(bound -> bound.lease().token()).toList();

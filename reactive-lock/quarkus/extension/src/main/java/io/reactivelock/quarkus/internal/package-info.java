@@ -8,7 +8,7 @@
  * <p>{@code JdbcDatabase} puts an {@code AgroalFence} into each JDBC pool, which hands out the guard's connections.
  * {@code ReactiveDatabase} puts a {@code ReactivePoolFence} into each reactive one.
  *
- * <p>{@code CacheBypass} and {@code TenantSchemas} adapt Hibernate ORM's caches and tenants to the locks.
+ * <p>{@code TransactionSessions} and {@code TenantSchemas} adapt Hibernate ORM's caches and tenants to the locks.
  * {@code RequestSessions}, {@code PersistenceUnits} and {@code ReactiveMergeCheck} apply the rules for entities from
  * before a lock.
  */

@@ -7,8 +7,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
-/** Runs the framework scenarios on the packaged applications. */
+/** Runs the framework scenarios on the packaged applications, which need the profile {@code monitoring}. */
+@Tag("monitoring")
 class FrameworkTest {
     @Nested
     class Reactive extends Packaged {
