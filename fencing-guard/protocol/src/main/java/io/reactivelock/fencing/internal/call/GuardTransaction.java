@@ -227,8 +227,18 @@ public final class GuardTransaction<C> {
                 .doOnNext(shouldRun -> monitored.forbidRetry())
                 .flatMap(shouldRun -> shouldRun ? body.apply(this) : Mono.empty())
                 .singleOptional()
-                .flatMap(value -> commit().then(Mono.justOrEmpty(value)))
+                .flatMap(value -> commit().then(Mono.fromSupplier(() -> {
+                    reportOutcome(true);
+                    return value.orElse(null);
+                })))
                 .onErrorResume(this::rollBack);
+    }
+
+    private void reportOutcome(boolean isCommitted) {
+        RequestBarrier ofWork = barrier;
+        if (ofWork != null) {
+            ofWork.reportOutcome(isCommitted);
+        }
     }
 
     /** Runs the work on a connection proxy that expires with it, and signals after the proxy's last request. */
@@ -312,6 +322,7 @@ public final class GuardTransaction<C> {
      * subscriber has cancelled, they continue until its reply, because it can queue behind an abandoned statement.
      */
     private <T> Mono<T> rollBack(Throwable failure) {
+        reportOutcome(false);
         return (monitored.isCancelled() ? Mono.<Void>empty() : canceller.end())
                 .then(Mono.defer(() -> monitored.isUnusable() ? Mono.empty() : dialect.rollBack(monitored)))
                 .then(cleanUp)

@@ -42,6 +42,7 @@ public final class RequestBarrier {
     private volatile Function<Throwable, Mono<Throwable>> errorTranslator = Mono::just;
     private volatile Consumer<String> sqlListener = sql -> {};
     private volatile BooleanSupplier isCancelled = () -> false;
+    private volatile Consumer<Boolean> outcomeListener = _ -> {};
 
     /**
      * Creates an open barrier.
@@ -181,6 +182,16 @@ public final class RequestBarrier {
     /** Sets the test for cancelled work. Its next statement can race with the cancellation, which needs no warning. */
     public void cancelledIf(BooleanSupplier test) {
         isCancelled = test;
+    }
+
+    /** Sets who learns whether the guard's transaction has committed, even if its subscriber has cancelled. */
+    public void onOutcome(Consumer<Boolean> listener) {
+        outcomeListener = listener;
+    }
+
+    /** Reports the end of the guard's transaction. An unknown outcome counts as a failure. */
+    public void reportOutcome(boolean isCommitted) {
+        outcomeListener.accept(isCommitted);
     }
 
     /**
