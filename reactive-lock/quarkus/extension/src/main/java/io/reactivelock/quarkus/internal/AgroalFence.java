@@ -14,7 +14,7 @@ import reactor.util.Loggers;
  * Gives each checkout of a pool a fenced connection. JTA commits below any wrapper of the pool, so that connection takes
  * the place of the driver's inside Agroal, until the checkout ends.
  */
-final class AgroalFence implements AgroalPoolInterceptor {
+final class AgroalFence implements AgroalPoolInterceptor, AgroalConnections.Fence {
     private final Wrapper wrapper;
 
     /** Wraps the connection of one checkout. */

@@ -4,6 +4,7 @@ import io.agroal.api.AgroalPoolInterceptor;
 import io.quarkus.hibernate.orm.runtime.tenant.TenantResolver;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.sql.internal.pools.AgroalConnections;
 import jakarta.enterprise.context.control.ActivateRequestContext;
 import jakarta.enterprise.inject.Any;
 import jakarta.enterprise.inject.Instance;
@@ -25,7 +26,7 @@ import reactor.util.Loggers;
  * keep their schema, which its own interceptor may have just selected.
  */
 @Singleton
-class TenantSchemas implements AgroalPoolInterceptor, LibrarySchema {
+class TenantSchemas implements AgroalPoolInterceptor, AgroalConnections.HomeSelector, LibrarySchema {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
 
     private final Instance<TenantResolver> resolvers;

@@ -36,6 +36,12 @@ public final class AgroalConnections {
 
     private AgroalConnections() {}
 
+    /** Marks the interceptor that fences a pool's connections, which changes none of their settings. */
+    public interface Fence {}
+
+    /** Marks an interceptor that decides in which schema the library's tables are, so that no new connection can. */
+    public interface HomeSelector {}
+
     /** Returns the connection that the driver has opened, regardless of {@link #replace}. */
     public static Connection original(Connection handle) throws ReflectiveOperationException, SQLException {
         return originalOf(handler(handle));

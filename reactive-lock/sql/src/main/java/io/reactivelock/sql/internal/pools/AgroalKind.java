@@ -11,6 +11,7 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import javax.sql.XAConnection;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ final class AgroalKind implements PoolKind {
     private static final ForeignMember POOL = field(DATA_SOURCE_TYPE, "connectionPool");
     private static final ForeignType POOL_TYPE = named("io.agroal.pool.ConnectionPool", "io.agroal.pool.Poolless");
     private static final ForeignMember ALL_HANDLERS = field(POOL_TYPE, "allConnections");
+    private static final ForeignMember INTERCEPTORS = field(POOL_TYPE, "interceptors");
     private static final ForeignMember FACTORY = field(POOL_TYPE, "connectionFactory");
 
     private static final ForeignType FACTORY_TYPE = named("io.agroal.pool.ConnectionFactory");
@@ -54,6 +56,27 @@ final class AgroalKind implements PoolKind {
         Object factory = FACTORY.of(POOL.of(pool));
         XAConnection adapter = XA_SOURCE.of(factory) == null ? (XAConnection) CONNECT.of(factory) : null;
         return adapter == null ? Optional.empty() : Optional.of(adapter.getConnection());
+    }
+
+    /** The factory has run the initial SQL, but leaves auto-commit as the pool is configured. */
+    @Override
+    public Optional<Connection> connectFresh(Object pool) throws SQLException, ReflectiveOperationException {
+        Optional<Connection> fresh = interceptors(pool).anyMatch(AgroalConnections.HomeSelector.class::isInstance)
+                ? Optional.empty()
+                : connect(pool);
+        if (fresh.isPresent()) {
+            fresh.get().setAutoCommit(true);
+        }
+        return fresh;
+    }
+
+    @Override
+    public boolean preparesCheckouts(Object pool) throws ReflectiveOperationException {
+        return !interceptors(pool).allMatch(AgroalConnections.Fence.class::isInstance);
+    }
+
+    private static Stream<?> interceptors(Object pool) throws ReflectiveOperationException {
+        return INTERCEPTORS.of(POOL.of(pool)) instanceof List<?> all ? all.stream() : Stream.empty();
     }
 
     @Override

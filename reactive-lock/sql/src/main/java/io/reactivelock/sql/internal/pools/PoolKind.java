@@ -42,6 +42,11 @@ interface PoolKind {
         return Optional.empty();
     }
 
+    /** Returns whether the application has given the pool code that can change a connection at its checkout. */
+    default boolean preparesCheckouts(Object pool) throws ReflectiveOperationException {
+        return false;
+    }
+
     /** Returns whether {@code source} is exactly this library's pool, and {@link #imitate} works. It does not block. */
     default boolean canImitate(DataSource source) {
         return false;
