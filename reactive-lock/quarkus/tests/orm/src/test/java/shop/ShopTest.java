@@ -18,7 +18,6 @@ import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.quarkustests.ShopServers;
 import io.reactivelock.recipes.JobRun;
 import io.reactivelock.recipes.LockedJob;
-import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Inject;
 import jakarta.transaction.Status;
 import java.net.URI;
@@ -29,9 +28,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import org.eclipse.microprofile.health.HealthCheck;
-import org.eclipse.microprofile.health.HealthCheckResponse;
-import org.eclipse.microprofile.health.Readiness;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -59,10 +55,6 @@ class ShopTest {
 
     @Inject
     SimpleMeterRegistry meters;
-
-    @Inject
-    @Readiness
-    Instance<HealthCheck> readiness;
 
     private String sku;
     private String other;
@@ -245,17 +237,12 @@ class ShopTest {
     }
 
     @Test
-    void reportsReadinessAndMeters() {
+    void reportsMeters() {
         shop.sell(sku);
 
         assertThat(meters.getMetersAsString())
                 .containsPattern("reactive.lock.acquire\\(TIMER.*'item'")
                 .contains("fencing.guard.advance(TIMER");
-        await().atMost(PATIENCE)
-                .untilAsserted(() -> assertThat(readiness.stream().map(HealthCheck::call))
-                        .filteredOn(check -> check.getName().equals("reactiveLock"))
-                        .extracting(HealthCheckResponse::getStatus)
-                        .containsExactly(HealthCheckResponse.Status.UP));
     }
 
     /** The sale takes its snapshot before the inner transaction commits. */

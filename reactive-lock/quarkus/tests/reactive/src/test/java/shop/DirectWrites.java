@@ -4,6 +4,7 @@ import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
 import io.reactivelock.quarkus.Locked;
 import io.smallrye.mutiny.Uni;
 import io.vertx.mutiny.sqlclient.Pool;
+import io.vertx.mutiny.sqlclient.SqlClient;
 import io.vertx.sqlclient.TransactionPropagation;
 import jakarta.inject.Inject;
 import jakarta.inject.Singleton;
@@ -37,6 +38,14 @@ class DirectWrites {
     @WithTransaction
     Uni<Void> locked(String sku, Supplier<Uni<?>> work) {
         return work.get().replaceWithVoid();
+    }
+
+    @Locked("item:{sku}")
+    @WithTransaction
+    Uni<Void> sellOn(SqlClient client, String sku) {
+        return client.query("UPDATE item SET sold = sold + 1 WHERE sku = '" + sku + "'")
+                .execute()
+                .replaceWithVoid();
     }
 
     /** Returns a write that sells the item once. */

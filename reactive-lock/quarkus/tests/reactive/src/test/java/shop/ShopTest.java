@@ -156,6 +156,20 @@ class ShopTest {
     }
 
     @Test
+    void acceptsAConnectionOnlyFromInsideAFencedTransaction() throws Throwable {
+        add("quince");
+        Supplier<Uni<Void>> passing = () -> pool.withTransaction(connection -> direct.sellOn(connection, "quince"));
+
+        assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(passing))
+                .hasMessageContaining("was given a connection from before its lock");
+        VertxContextSupport.subscribeAndAwait(() -> direct.locked(
+                "quince", () -> pool.getConnection().chain(connection -> direct.sellOn(connection, "quince"))));
+        VertxContextSupport.subscribeAndAwait(() -> direct.sellOn(pool, "quince"));
+
+        assertThat(sold("quince")).isEqualTo(2);
+    }
+
+    @Test
     void anotherDatasourceServesOnlyTheReadsOfAHolder() throws Throwable {
         add("fig");
         String update = "UPDATE item SET sold = sold + 1 WHERE sku = 'fig'";

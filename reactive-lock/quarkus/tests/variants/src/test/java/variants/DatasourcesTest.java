@@ -41,6 +41,8 @@ class DatasourcesTest {
             .overrideConfigKey("quarkus.datasource.archive.db-kind", "postgresql")
             .overrideConfigKey("quarkus.datasource.audit.db-kind", "postgresql")
             .overrideConfigKey("quarkus.datasource.replica.db-kind", "postgresql")
+            .overrideConfigKey("quarkus.datasource.ledger-replica.db-kind", "postgresql")
+            .overrideConfigKey("quarkus.datasource.lagging.db-kind", "postgresql")
             .overrideConfigKey("quarkus.datasource.inactive.db-kind", "postgresql")
             .overrideConfigKey("reactive-lock.fencing.exclude", "other, audit");
 
@@ -96,7 +98,7 @@ class DatasourcesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"archive, lacks the guard's schema", "replica, read-only"})
+    @CsvSource({"archive, lacks the guard's schema", "replica, read-only", "ledger-replica, read-only"})
     void letsAHolderOnlyReadAnyOtherDatasource(String name, String reason) throws Exception {
         Object sold = sales.inTransaction(name, () -> Applications.query(pool(name), READ));
 
@@ -104,6 +106,14 @@ class DatasourcesTest {
                 .isInstanceOf(FencingGuardException.class)
                 .hasMessageContainingAll("datasource '" + name + "'", reason, "reactive-lock.fencing.exclude");
         assertThat(Applications.query(pool(name), READ)).isEqualTo(sold);
+    }
+
+    @Test
+    void aHolderDoesNotReadAReplicaThatLacksItsToken() throws Exception {
+        assertThatThrownBy(() -> sales.inTransaction("lagging", () -> Applications.query(pool("lagging"), READ)))
+                .isInstanceOf(FencingGuardException.class)
+                .hasMessageContaining("the replica behind the pool 'lagging' has not caught up");
+        assertThat(Applications.query(pool("lagging"), READ)).isEqualTo("0");
     }
 
     @Test

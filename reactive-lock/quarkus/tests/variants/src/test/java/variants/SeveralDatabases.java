@@ -5,9 +5,10 @@ import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.RedisServer;
 import java.util.Map;
 
-/** Gives an application three databases with an item. Only {@code archive} lacks the guard's schema. */
+/** Gives an application four databases with an item. Only {@code archive} lacks the guard's schema. */
 public final class SeveralDatabases implements QuarkusTestResourceLifecycleManager {
     private static final String ITEM = "CREATE TABLE item AS SELECT 0 AS sold";
+    private static final String READ_ONLY = "&options=-c%20default_transaction_read_only=on";
 
     private PostgresServer postgres;
 
@@ -19,19 +20,24 @@ public final class SeveralDatabases implements QuarkusTestResourceLifecycleManag
                 REVOKE CREATE ON SCHEMA public FROM PUBLIC;
                 GRANT SELECT, INSERT, UPDATE, DELETE ON ALL TABLES IN SCHEMA public TO clerk""");
         String archive = Databases.create(postgres, "archive", ITEM);
+        String ledger = Databases.create(postgres, "ledger", Databases.guardScript(), ITEM);
         return Map.of(
                 "reactive-lock.redis.url",
                 RedisServer.shared().uri(),
                 "quarkus.datasource.jdbc.url",
                 shop.replaceFirst("\\?.*", "?user=clerk&password=clerk"),
                 "quarkus.datasource.ledger.jdbc.url",
-                Databases.create(postgres, "ledger", Databases.guardScript(), ITEM),
+                ledger,
+                "quarkus.datasource.ledger-replica.jdbc.url",
+                ledger + READ_ONLY,
+                "quarkus.datasource.lagging.jdbc.url",
+                Databases.create(postgres, "lagging", Databases.guardScript(), ITEM) + READ_ONLY,
                 "quarkus.datasource.archive.jdbc.url",
                 archive,
                 "quarkus.datasource.audit.jdbc.url",
                 archive,
                 "quarkus.datasource.replica.jdbc.url",
-                shop + "&options=-c%20default_transaction_read_only=on");
+                shop + READ_ONLY);
     }
 
     @Override

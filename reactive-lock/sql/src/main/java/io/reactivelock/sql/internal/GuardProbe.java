@@ -1,9 +1,11 @@
 package io.reactivelock.sql.internal;
 
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The query with which Spring and Quarkus find out whether a connection can be fenced. */
+/** The queries with which Spring and Quarkus find out whether a connection can be fenced, and how far it lags. */
 public final class GuardProbe {
     /**
      * Both probes return one string: a read-only mode, an access level and the database name. The modes are 0
@@ -35,6 +37,64 @@ public final class GuardProbe {
                 ELSE '2' END, COALESCE(DATABASE(), ''))""";
 
     private GuardProbe() {}
+
+    /** What makes a connection read-only. */
+    public enum ReadOnly {
+        NO,
+        /** Only the JDBC flag, which is a hint. Depending on the driver, the server still accepts writes. */
+        FLAG,
+        /** The server rejects the session's writes, unless a transaction is declared READ WRITE. */
+        SESSION,
+        /** The server is a standby, or is read-only as a whole. */
+        SERVER
+    }
+
+    /** What the user may do with the guard's schema, in the order of the probe's levels. */
+    public enum Access {
+        NO_SCHEMA,
+        NONE,
+        READ,
+        WRITE
+    }
+
+    /** What the probe has found. */
+    public record Result(ReadOnly readOnly, Access access, String database) {
+        public boolean canReadFences() {
+            return access == Access.READ || access == Access.WRITE;
+        }
+
+        /** Returns whether the database has the guard's schema, and may lag behind the one that a holder writes to. */
+        public boolean mayLag() {
+            return canReadFences() ? readOnly != ReadOnly.NO : access == Access.NONE && readOnly == ReadOnly.SERVER;
+        }
+    }
+
+    /**
+     * Parses the value that the {@linkplain #query probe} has returned.
+     *
+     * @param isFlagged whether the pool marks its connections as read-only
+     */
+    public static Result parse(String reply, boolean isFlagged) {
+        Access access = Access.values()[reply.charAt(1) - '0'];
+        ReadOnly readOnly = switch (reply.charAt(0)) {
+            case '0' -> isFlagged ? ReadOnly.FLAG : ReadOnly.NO;
+            case '1' -> ReadOnly.SERVER;
+            case '2' -> ReadOnly.SESSION;
+            // MySQL's checks work in a read-only session, so it is fenced unless its pool is meant for reads.
+            default -> access == Access.WRITE && !isFlagged ? ReadOnly.NO : ReadOnly.SESSION;
+        };
+        return new Result(readOnly, access, reply.substring(2));
+    }
+
+    /** Returns the SQL that reads a lock's token on a replica, as a string. The guard's own calls reject replicas. */
+    public static String tokenQuery(String product, String lock) {
+        String name = HexFormat.of().formatHex(lock.getBytes(StandardCharsets.UTF_8));
+        return "SELECT concat(coalesce(max(token), 0)) FROM fencing_guard WHERE resource = "
+                + (ProductNames.isMySql(product.toLowerCase(Locale.ROOT))
+                                ? "x'%s'"
+                                : "convert_from(decode('%s', 'hex'), 'UTF8')")
+                        .formatted(name);
+    }
 
     /** Returns the probe's SQL for a database product, or null if the guard does not support it. */
     public static @Nullable String query(String product) {

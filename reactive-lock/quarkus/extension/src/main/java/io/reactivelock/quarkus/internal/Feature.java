@@ -13,6 +13,7 @@ enum Feature {
     PANACHE("io/quarkus/hibernate/reactive/panache/common/WithTransaction"),
     FLYWAY("io/quarkus/flyway/FlywayConfigurationCustomizer", "FlywaySessions"),
     LIQUIBASE("io/quarkus/liquibase/LiquibaseFactory", "LiquibaseSessions", "LiquibaseSessions$Creation"),
+    CACHE("io/quarkus/cache/CacheResult", "HolderCacheInterceptor"),
     HEALTH("org/eclipse/microprofile/health/Readiness", "LockReadiness"),
     METERS("io/micrometer/core/instrument/MeterRegistry", "MeterBeans");
 

@@ -19,11 +19,13 @@ import jakarta.inject.Singleton;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import javax.sql.DataSource;
 import javax.sql.XADataSource;
 import org.jspecify.annotations.Nullable;
+import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 
@@ -41,6 +43,7 @@ class JdbcDatabase implements GuardedDatabase {
     private final Settings settings;
     private final LockUsage usage;
 
+    private final List<SecondaryPool> secondaries = new CopyOnWriteArrayList<>();
     private volatile @Nullable JdbcFencingGuard primary;
 
     JdbcDatabase(
@@ -153,9 +156,17 @@ class JdbcDatabase implements GuardedDatabase {
             } else {
                 JdbcFencingGuard own = JdbcFencingGuard.create(
                         pool, LockBeans.observed(settings.applyToSecondary(options.get()), observers));
-                AgroalFence.install(pool, new SecondaryPool(datasource, own));
+                SecondaryPool secondary = new SecondaryPool(datasource, own, this::primariesOf);
+                secondaries.add(secondary);
+                AgroalFence.install(pool, secondary);
             }
         }
+    }
+
+    /** Emits the guards that the replica of a database may follow. */
+    private Flux<JdbcFencingGuard> primariesOf(String database) {
+        return Mono.fromSupplier(() -> primary)
+                .concatWith(Flux.fromIterable(secondaries).concatMap(pool -> pool.guardOf(database)));
     }
 
     /** Returns null for a pool that stays unfenced, and throws if a locked method could then lose an update. */

@@ -1,5 +1,6 @@
 package io.reactivelock.quarkus.internal;
 
+import io.reactivelock.FencingToken;
 import io.reactivelock.pgguard.internal.ConnectionOwner;
 import io.smallrye.common.vertx.ContextLocals;
 import io.smallrye.common.vertx.VertxContext;
@@ -9,6 +10,8 @@ import io.vertx.core.Promise;
 import io.vertx.sqlclient.Pool;
 import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.Transaction;
+import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -50,6 +53,21 @@ final class JoinedTransaction {
     /** Quarkus forbids the local data of a root context, on which unlocked code may use a pool. */
     static @Nullable JoinedTransaction current() {
         return VertxContext.isOnDuplicatedContext() ? ContextLocals.get(KEY, null) : null;
+    }
+
+    /** Rejects a connection from outside a fenced transaction, whose writes would commit after the lock's release. */
+    static void rejectConnections(LockedMethod method, List<?> arguments) {
+        if (current() == null
+                && arguments.stream()
+                        .anyMatch(each -> each instanceof SqlConnection
+                                || each instanceof io.vertx.mutiny.sqlclient.SqlConnection)) {
+            throw new IllegalStateException(method.name() + " was given a connection from before its lock, whose writes"
+                    + " are not checked; inject the pool, or put the same @Locked on the caller");
+        }
+    }
+
+    Map<String, FencingToken> tokens() {
+        return session.tokens();
     }
 
     /** Returns the transaction's connection for one borrower, or null if it belongs to another pool. */

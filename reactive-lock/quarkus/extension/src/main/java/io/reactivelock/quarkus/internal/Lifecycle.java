@@ -1,14 +1,17 @@
 package io.reactivelock.quarkus.internal;
 
+import io.quarkus.arc.ClientProxy;
 import io.reactivelock.LockClient;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.spi.LockBackend;
+import io.reactivelock.sql.internal.SchemaSite;
 import jakarta.annotation.Priority;
 import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Startup;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
+import javax.sql.DataSource;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 
@@ -54,17 +57,40 @@ class Lifecycle {
     }
 
     /** Follows the application's observers. One may run Flyway, which refuses a schema that has other tables. */
-    void finish(@Observes @Priority(Integer.MAX_VALUE) Startup event, Schemas schemas) {
-        if (!needsSchemasEarly()) {
+    void finish(@Observes @Priority(Integer.MAX_VALUE) Startup event, Schemas schemas, Instance<DataSource> pools) {
+        if (needsSchemasEarly()) {
+            return;
+        }
+        if (precedesFirstMigration(pools)) {
+            LOG.info("No migration has run in the database yet, so the first locked call creates the tables");
+        } else {
             prepare(schemas);
         }
     }
 
+    /** Another instance or a job has yet to migrate. Only a locked method can make up for the setup. */
+    private boolean precedesFirstMigration(Instance<DataSource> pools) {
+        return awaitsMigration()
+                && usage.injected().isEmpty()
+                && settings.enforcedTables.isEmpty()
+                && !settings.isSchemaRequested
+                && usage.needsClient()
+                && Datasource.hasDefault(pools)
+                && BlockingCalls.awaitUninterruptibly(
+                                Publications.site(ClientProxy.unwrap(pools.get()), "fencing_guard")
+                                        .filter(SchemaSite::isEmpty)
+                                        .onErrorComplete()) // the setup reports what is wrong with the database
+                        .isPresent();
+    }
+
     /** An observer may use an injected client or guard, which unlike a locked method does not prepare the schemas. */
     private boolean needsSchemasEarly() {
-        return !usage.injected().isEmpty()
-                && !awaitsMigration(Feature.FLYWAY, "quarkus.flyway.migrate-at-start")
-                && !awaitsMigration(Feature.LIQUIBASE, "quarkus.liquibase.migrate-at-start");
+        return !usage.injected().isEmpty() && !awaitsMigration();
+    }
+
+    private boolean awaitsMigration() {
+        return awaitsMigration(Feature.FLYWAY, "quarkus.flyway.migrate-at-start")
+                || awaitsMigration(Feature.LIQUIBASE, "quarkus.liquibase.migrate-at-start");
     }
 
     private boolean awaitsMigration(Feature tool, String migratesAtStart) {

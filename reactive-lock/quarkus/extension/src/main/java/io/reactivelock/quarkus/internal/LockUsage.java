@@ -3,11 +3,13 @@ package io.reactivelock.quarkus.internal;
 import io.reactivelock.LockClient;
 import io.reactivelock.mutiny.MutinyLockClient;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.shared.internal.bytecode.ClassFiles;
 import jakarta.enterprise.inject.Instance;
 import jakarta.enterprise.inject.build.compatible.spi.Parameters;
 import jakarta.enterprise.inject.build.compatible.spi.SyntheticBeanCreator;
 import java.lang.reflect.Method;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -15,8 +17,13 @@ import java.util.stream.Stream;
  *
  * @param methods the locked methods of its beans
  * @param injected the types of this module's beans that it injects and does not replace
+ * @param currentCaches the {@linkplain #keyOf keys} of the cached methods whose hits a holder may use
  */
-public record LockUsage(List<Method> methods, List<String> injected) {
+public record LockUsage(List<Method> methods, List<String> injected, Set<String> currentCaches) {
+    static String keyOf(Method method) {
+        return method.getDeclaringClass().getName() + "." + ClassFiles.signature(method);
+    }
+
     boolean injects(Class<?> type) {
         return injected.contains(type.getName());
     }
@@ -37,7 +44,8 @@ public record LockUsage(List<Method> methods, List<String> injected) {
             Class<?>[] classes = parameters.get("classes", Class[].class);
             return new LockUsage(
                     Stream.of(classes).flatMap(LockedMethod::declaredIn).toList(),
-                    List.of(parameters.get("injected", String[].class)));
+                    List.of(parameters.get("injected", String[].class)),
+                    Set.copyOf(List.of(parameters.get("currentCaches", String[].class))));
         }
     }
 }

@@ -16,6 +16,7 @@ import jakarta.enterprise.inject.build.compatible.spi.Synthesis;
 import jakarta.enterprise.inject.build.compatible.spi.SyntheticComponents;
 import jakarta.enterprise.lang.model.declarations.ClassInfo;
 import jakarta.enterprise.lang.model.types.Type;
+import java.lang.reflect.Method;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.eclipse.microprofile.config.ConfigProvider;
+import org.jspecify.annotations.Nullable;
 
 /** The build step. It is a standard CDI extension, so the module needs no Quarkus deployment artifact. */
 public final class LockedExtension implements BuildCompatibleExtension {
@@ -33,6 +35,7 @@ public final class LockedExtension implements BuildCompatibleExtension {
     private final Set<String> provided = new HashSet<>();
     private final ProducerValidator producers = new ProducerValidator();
     private final SessionHooks sessions = new SessionHooks();
+    private final @Nullable CachedMethods caches = features.contains(Feature.CACHE) ? new CachedMethods() : null;
 
     @Discovery
     public void addBeans(ScannedClasses classes) {
@@ -68,9 +71,12 @@ public final class LockedExtension implements BuildCompatibleExtension {
 
     /** Compares the names of all classes, because ArC fails if the annotation lists a class that is absent. */
     @Enhancement(types = Object.class, withSubtypes = true)
-    public void interceptSessionLookups(ClassConfig type) {
+    public void installHooks(ClassConfig type) {
         if (hasOrmOnJdbc()) {
             sessions.install(type);
+        }
+        if (caches != null) {
+            caches.install(type);
         }
     }
 
@@ -94,6 +100,9 @@ public final class LockedExtension implements BuildCompatibleExtension {
     /** Looks only at beans, because a search of all classes makes ArC warn of the libraries' optional dependencies. */
     @Registration(types = Object.class)
     public void inspect(BeanInfo bean, Messages messages) throws ClassNotFoundException {
+        if (caches != null) {
+            caches.add(bean);
+        }
         if (bean.isSynthetic()
                 || bean.declaringClass().name().startsWith(getClass().getPackageName())) {
             return;
@@ -146,6 +155,11 @@ public final class LockedExtension implements BuildCompatibleExtension {
             messages.error("With this version of Quarkus, @Locked cannot keep Hibernate's sessions from returning"
                     + " outdated entities; use a supported version");
         }
+        if (caches != null && caches.hasOriginalInterceptor()) {
+            messages.error("With this version of Quarkus, a lock holder cannot bypass @CacheResult; use a supported"
+                    + " version");
+        }
+        List<Method> current = caches == null ? List.of() : caches.current();
         injected.removeAll(provided);
         injected.removeIf(name -> !name.startsWith("io.reactivelock."));
         components
@@ -153,6 +167,8 @@ public final class LockedExtension implements BuildCompatibleExtension {
                 .type(LockUsage.class)
                 .withParam("classes", classes.toArray(Class<?>[]::new))
                 .withParam("injected", injected.toArray(String[]::new))
+                .withParam(
+                        "currentCaches", current.stream().map(LockUsage::keyOf).toArray(String[]::new))
                 .createWith(LockUsage.Creator.class);
     }
 
@@ -168,7 +184,7 @@ public final class LockedExtension implements BuildCompatibleExtension {
                 .map(method -> method.declaringClass().name());
     }
 
-    private static Class<?> load(String name) throws ClassNotFoundException {
+    static Class<?> load(String name) throws ClassNotFoundException {
         return Class.forName(name, false, Thread.currentThread().getContextClassLoader());
     }
 

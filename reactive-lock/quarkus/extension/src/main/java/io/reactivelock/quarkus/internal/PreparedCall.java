@@ -55,15 +55,15 @@ record PreparedCall(LockedCalls.Call call, Schemas schemas) implements LockedCal
     }
 
     private boolean isReady() {
-        return schemas.locks.isDone()
-                && (schemas.guard.isDone() || !method().locked().fenced());
+        return schemas.locks.hasSucceeded()
+                && (schemas.guard.hasSucceeded() || !method().locked().fenced());
     }
 
     /** A job goes on while the database is down, because it waits for that database itself. */
     private Mono<Void> prepare() {
         return schemas.locks
-                .complete()
-                .then(method().locked().fenced() ? schemas.guard.complete() : Mono.empty())
+                .run()
+                .then(method().locked().fenced() ? schemas.guard.run() : Mono.empty())
                 .onErrorComplete(e -> method().locked().oncePerPeriod() && !(e instanceof IllegalStateException));
     }
 }

@@ -1,11 +1,14 @@
 package io.reactivelock.quarkus.internal;
 
+import io.quarkus.arc.ClientProxy;
 import io.quarkus.arc.DefaultBean;
 import io.reactivelock.fencing.FencingGuardObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.mutiny.FencedSessions;
 import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.mutiny.internal.Bridge;
+import io.reactivelock.pgguard.internal.ClientInternals;
+import io.reactivelock.sql.internal.SchemaSite;
 import io.smallrye.mutiny.Uni;
 import io.vertx.mutiny.sqlclient.Pool;
 import jakarta.enterprise.inject.Any;
@@ -55,7 +58,8 @@ class ReactiveDatabase implements GuardedDatabase {
             Datasource.requireShared(beans, UnaryOperator.identity(), settings);
             Datasource.all(beans, UnaryOperator.identity()).stream()
                     .filter(datasource -> !datasource.isExcluded(settings))
-                    .forEach(ReactivePoolFence::install);
+                    .forEach(datasource ->
+                            ReactivePoolFence.install(datasource, guards.get().options()));
         } else if (!usage.injects(MutinyFencingGuard.class)
                 && !usage.injects(FencedSessions.class)
                 && (settings.enforcedTables.isEmpty() || !hasGuard())) {
@@ -65,8 +69,24 @@ class ReactiveDatabase implements GuardedDatabase {
         settings.requireAppliedTo(MutinyFencingGuard.class, guard.options());
         return Optional.of(new GuardSchema(
                 offload(guard.verifySchema()),
-                offload(guard.createSchema()),
+                Publications.requireNone(site(), "fencing_guard", settings).then(offload(guard.createSchema())),
                 (table, resource) -> offload(guard.enforce(table, resource))));
+    }
+
+    /** Inspects the default datasource if it has the guard. An application's own guard may use any pool. */
+    private Mono<SchemaSite> site() {
+        if (guards.getHandle().getBean().getBeanClass() != ReactiveDatabase.class) {
+            return Mono.empty();
+        }
+        io.vertx.sqlclient.Pool pool =
+                ClientProxy.unwrap(beans.select(Default.Literal.INSTANCE).get());
+        boolean isMySql = ClientInternals.isMySql(pool);
+        return Mono.fromCompletionStage(() -> pool.query(SchemaSite.query(isMySql, "fencing_guard"))
+                        .execute()
+                        .toCompletionStage())
+                .subscribeOn(Schedulers.boundedElastic())
+                .timeout(guards.get().options().replyTimeout())
+                .map(rows -> SchemaSite.of(isMySql, rows.iterator().next()::getValue));
     }
 
     private boolean hasGuard() {

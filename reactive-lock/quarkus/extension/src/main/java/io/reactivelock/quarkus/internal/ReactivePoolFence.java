@@ -1,6 +1,7 @@
 package io.reactivelock.quarkus.internal;
 
 import io.reactivelock.fencing.FencingGuardException;
+import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.fencing.internal.text.StatementText;
 import io.reactivelock.pgguard.internal.ClientInternals;
 import io.vertx.core.AsyncResult;
@@ -13,6 +14,7 @@ import io.vertx.sqlclient.SqlConnection;
 import io.vertx.sqlclient.impl.SqlClientInternal;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Method;
+import java.util.Arrays;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -21,26 +23,31 @@ import org.jspecify.annotations.Nullable;
 /**
  * Stands inside a reactive pool, where it sees the calls of each injected form of that pool, and of Hibernate's own
  * sessions. Under a fenced {@code Uni}, the guard's pool uses the {@link JoinedTransaction}, and any other pool rejects
- * writes. Elsewhere, calls pass unchanged.
+ * writes, and waits if it leads to a replica. Elsewhere, calls pass unchanged.
  */
 final class ReactivePoolFence implements InvocationHandler {
     private final Datasource<Pool> datasource;
     private final Pool pool;
+    private final ReactiveReplica replica;
 
     /** Builds a query on a client. */
     private interface Recipe {
         Object on(SqlClient client) throws Throwable;
     }
 
-    private ReactivePoolFence(Datasource<Pool> datasource, Pool pool) {
+    private ReactivePoolFence(Datasource<Pool> datasource, Pool pool, FencingGuardOptions options) {
         this.datasource = datasource;
         this.pool = pool;
+        this.replica = new ReactiveReplica(datasource.names().getFirst(), pool, options);
     }
 
-    static void install(Datasource<Pool> datasource) {
+    static void install(Datasource<Pool> datasource, FencingGuardOptions options) {
         try {
             ClientInternals.decorate(datasource.pool(), inner -> (Pool) Proxies.create(
-                    new ReactivePoolFence(datasource, inner), Pool.class, SqlClientInternal.class, Supplier.class));
+                    new ReactivePoolFence(datasource, inner, options),
+                    Pool.class,
+                    SqlClientInternal.class,
+                    Supplier.class));
         } catch (ReflectiveOperationException e) {
             throw datasource.invisible("it is not the pool of a supported Vert.x SQL client (" + e.getMessage() + ")");
         }
@@ -71,7 +78,7 @@ final class ReactivePoolFence implements InvocationHandler {
         SqlConnection guarded = joined.borrowFrom(pool);
         return guarded != null
                 ? Future.succeededFuture(guarded)
-                : pool.getConnection().map(this::rejectingWrites);
+                : replica.connect(joined.tokens()).map(this::rejectingWrites);
     }
 
     private Object query(Method method, @Nullable Object[] arguments) throws NoSuchMethodException {
@@ -95,10 +102,34 @@ final class ReactivePoolFence implements InvocationHandler {
                     SqlConnection guarded = joined == null ? null : joined.borrowFrom(pool);
                     if (joined != null && guarded == null) {
                         requireRead(sql);
+                        if (replica.mayLag() && method.getName().startsWith("execute")) {
+                            return executeOnReplica(joined, recipe, method, arguments);
+                        }
                     }
                     return Proxies.forward(recipe.on(guarded == null ? pool : guarded), method, arguments);
                 },
                 type);
+    }
+
+    /** Runs a query on the connection that has shown the tokens. It calls the form of the method that has no callback. */
+    private @Nullable Object executeOnReplica(
+            JoinedTransaction joined, Recipe recipe, Method method, @Nullable Object @Nullable [] arguments)
+            throws NoSuchMethodException {
+        int values = method.getParameterCount() - (hasCallback(method) ? 1 : 0);
+        Method execute = method.getDeclaringClass()
+                .getMethod(method.getName(), Arrays.copyOf(method.getParameterTypes(), values));
+        @Nullable Object[] all = arguments == null ? new Object[0] : arguments;
+        Future<?> rows = replica.connect(joined.tokens()).compose(connection -> {
+            Future<?> result;
+            try {
+                result = (Future<?>) Objects.requireNonNull(
+                        Proxies.forward(recipe.on(connection), execute, Arrays.copyOf(all, values)));
+            } catch (Throwable e) {
+                result = Future.failedFuture(e);
+            }
+            return result.onComplete(_ -> connection.close());
+        });
+        return reply(rows, method, all);
     }
 
     private SqlConnection rejectingWrites(SqlConnection connection) {
@@ -122,15 +153,19 @@ final class ReactivePoolFence implements InvocationHandler {
         }
     }
 
-    /** Vert.x 4 has each asynchronous method twice: with a future, and with a callback as its only parameter. */
+    /** Vert.x 4 has each asynchronous method twice: with a future, and with a callback as its last parameter. */
     @SuppressWarnings("unchecked") // both forms have the same type of result
     static <T> @Nullable Object reply(Future<T> result, Method method, @Nullable Object[] arguments) {
-        if (method.getParameterCount() == 0) {
+        if (!hasCallback(method)) {
             return result;
         }
-        if (arguments[0] != null) {
-            result.onComplete((Handler<AsyncResult<T>>) arguments[0]);
+        if (arguments[arguments.length - 1] instanceof Handler<?> callback) {
+            result.onComplete((Handler<AsyncResult<T>>) callback);
         }
         return null;
+    }
+
+    private static boolean hasCallback(Method method) {
+        return method.getReturnType() == void.class;
     }
 }

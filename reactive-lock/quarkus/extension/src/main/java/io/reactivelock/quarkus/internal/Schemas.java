@@ -4,21 +4,19 @@ import io.reactivelock.LockBackendException;
 import io.reactivelock.blocking.internal.BlockingCalls;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.quarkus.Locked;
+import io.reactivelock.shared.internal.framework.SchemaSetUp;
 import io.reactivelock.shared.internal.framework.StartupChecks;
 import jakarta.enterprise.event.Observes;
 import jakarta.enterprise.event.Shutdown;
 import jakarta.enterprise.inject.Instance;
 import jakarta.inject.Singleton;
-import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import reactor.core.Disposable;
 import reactor.core.Disposables;
 import reactor.core.publisher.Flux;
-import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
-import reactor.util.retry.Retry;
 
 /**
  * Prepares the schemas of the guard and the locks. If the database is down at startup, each locked call makes up for
@@ -28,35 +26,17 @@ import reactor.util.retry.Retry;
 class Schemas {
     private static final Logger LOG = Loggers.getLogger(Locked.class);
 
-    final Step locks;
-    final Step guard;
+    final SchemaSetUp locks;
+    final SchemaSetUp guard;
 
     private final Instance<GuardedDatabase> databases;
     private final Disposable.Composite retries = Disposables.composite();
     private volatile @Nullable List<GuardSchema> guarded;
 
-    /** Work that is repeated until it has succeeded. Concurrent callers share one attempt. */
-    static final class Step {
-        private final Mono<Boolean> attempt;
-        private volatile boolean isDone;
-
-        private Step(Mono<Void> work) {
-            this.attempt = work.then(Mono.fromSupplier(() -> isDone = true)).cacheInvalidateIf(done -> !isDone);
-        }
-
-        boolean isDone() {
-            return isDone;
-        }
-
-        Mono<Void> complete() {
-            return attempt.then();
-        }
-    }
-
     Schemas(Settings settings, Instance<GuardedDatabase> databases, LockBeans beans) {
         this.databases = databases;
-        this.locks = new Step(beans.prepareSchema());
-        this.guard = new Step(Flux.defer(() -> Flux.fromIterable(fencePools()))
+        this.locks = new SchemaSetUp(beans.prepareSchema());
+        this.guard = new SchemaSetUp(Flux.defer(() -> Flux.fromIterable(fencePools()))
                 .concatMap(schema -> schema.prepare(settings))
                 .then());
     }
@@ -72,18 +52,16 @@ class Schemas {
     }
 
     /** Throws for a mistake, but not for a database that is down. */
-    void attemptAtStartup(Step step, String owner) {
+    void attemptAtStartup(SchemaSetUp step, String owner) {
         try {
-            BlockingCalls.awaitUninterruptibly(step.complete());
+            BlockingCalls.awaitUninterruptibly(step.run());
         } catch (LockBackendException | FencingGuardException e) {
             LOG.warn(
                     "Could not verify the schema of {}, so locked calls fail until that works: {}",
                     owner,
                     e.getMessage());
-            retries.add(step.complete()
-                    .retryWhen(Retry.backoff(Long.MAX_VALUE, Duration.ofSeconds(1))
-                            .maxBackoff(Duration.ofSeconds(30))
-                            .filter(failure -> !(failure instanceof IllegalStateException)))
+            retries.add(step.run()
+                    .retryWhen(SchemaSetUp.untilSetUp(IllegalStateException.class::isInstance))
                     .subscribe(null, mistake -> LOG.error("Could not prepare the schema of " + owner, mistake)));
         }
     }
@@ -95,8 +73,8 @@ class Schemas {
         if (!isOfLocks && !StartupChecks.lacksGuardSchema(failure)) {
             return false;
         }
-        locks.isDone = false;
-        guard.isDone = false;
+        locks.invalidate();
+        guard.invalidate();
         return true;
     }
 

@@ -24,7 +24,12 @@ final class SessionHooks {
             for (MethodConfig method : type.methods()) {
                 if (method.info().hasAnnotation(Produces.class)
                         && method.info().returnType().isClass()
-                        && method.info().returnType().asClass().declaration().name().equals(REGISTRY)) {
+                        && method.info()
+                                .returnType()
+                                .asClass()
+                                .declaration()
+                                .name()
+                                .equals(REGISTRY)) {
                     method.addAnnotation(TransactionSessions.Original.class);
                     wrapsRegistry = true;
                 }

@@ -80,6 +80,9 @@ record UniCall(
 
     private Uni<Object> run(Supplier<CallLocks> names, Callable<?> body) {
         CallLocks all = names.get();
+        if (fence != null) {
+            JoinedTransaction.rejectConnections(method, all.arguments());
+        }
         // A guarded write allows nested calls itself.
         boolean hasUnfencedTransaction = fence == null
                 && method.annotation(MethodValidator.WITH_TRANSACTION).isPresent();

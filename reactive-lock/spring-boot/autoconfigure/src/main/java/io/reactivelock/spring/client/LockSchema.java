@@ -2,6 +2,7 @@ package io.reactivelock.spring.client;
 
 import io.reactivelock.LockBackendException;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.framework.SchemaSetUp;
 import io.reactivelock.shared.internal.framework.StartupChecks;
 import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.internal.LockUse;

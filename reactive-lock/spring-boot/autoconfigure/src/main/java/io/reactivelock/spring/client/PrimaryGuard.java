@@ -3,13 +3,13 @@ package io.reactivelock.spring.client;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.shared.internal.FailureReason;
+import io.reactivelock.shared.internal.framework.SchemaSetUp;
 import io.reactivelock.spring.internal.FencingPolicy;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.StartupException;
 import io.reactivelock.spring.internal.databases.GuardSchema;
 import io.reactivelock.spring.internal.databases.SchemaInstaller;
 import io.reactivelock.spring.internal.databases.SqlSchema;
-import java.time.Duration;
 import java.util.function.Supplier;
 import org.springframework.beans.factory.DisposableBean;
 import org.springframework.beans.factory.SmartInitializingSingleton;
@@ -24,7 +24,6 @@ import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.Logger;
 import reactor.util.Loggers;
-import reactor.util.retry.Retry;
 
 /**
  * The guard of a primary pool, and the setup of its database. The setup verifies the schema, runs the script only if
@@ -38,8 +37,6 @@ import reactor.util.retry.Retry;
 abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, DisposableBean {
 
     private static final Logger LOG = Loggers.getLogger(PrimaryGuard.class);
-    private static final Duration FIRST_RETRY = Duration.ofSeconds(1);
-    private static final Duration LONGEST_RETRY = Duration.ofSeconds(30);
 
     final ConfigurableListableBeanFactory beans;
     private final FencingGuardProperties properties;
@@ -154,9 +151,7 @@ abstract class PrimaryGuard implements GuardSchema, SmartInitializingSingleton, 
     private void retryInBackground() {
         isRetrying = true;
         retries.update(detecting(() -> applies() ? afterMigration(setUp.run()) : Mono.<Void>empty())
-                .retryWhen(Retry.backoff(Long.MAX_VALUE, FIRST_RETRY)
-                        .maxBackoff(LONGEST_RETRY)
-                        .filter(failure -> !isFatal(failure)))
+                .retryWhen(SchemaSetUp.untilSetUp(PrimaryGuard::isFatal))
                 .subscribe(
                         null,
                         failure -> LOG.error("Could not set up the schema of the fencing guard", failure),

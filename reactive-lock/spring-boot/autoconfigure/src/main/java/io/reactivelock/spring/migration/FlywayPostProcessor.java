@@ -1,6 +1,7 @@
 package io.reactivelock.spring.migration;
 
 import io.reactivelock.spring.internal.databases.GuardSchema;
+import io.reactivelock.sql.internal.MigrationSession;
 import java.sql.SQLException;
 import javax.sql.DataSource;
 import org.flywaydb.core.Flyway;
@@ -63,7 +64,7 @@ record FlywayPostProcessor(ConfigurableListableBeanFactory beans) implements Bea
         @Override
         public void handle(Event event, Context context) {
             try {
-                MigrationDataSource.restoreMark(context.getConnection());
+                MigrationSession.restoreMark(context.getConnection());
             } catch (SQLException e) {
                 throw new FlywayException("Could not mark the session as a migration for enforced tables", e);
             }

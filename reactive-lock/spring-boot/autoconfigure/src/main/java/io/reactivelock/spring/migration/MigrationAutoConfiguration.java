@@ -1,5 +1,6 @@
 package io.reactivelock.spring.migration;
 
+import io.reactivelock.sql.internal.MigrationSession;
 import java.sql.Connection;
 import liquibase.integration.spring.SpringLiquibase;
 import org.flywaydb.core.Flyway;
@@ -19,7 +20,7 @@ import org.springframework.jdbc.datasource.DelegatingDataSource;
 
 /** Auto-configuration that lets the application's migration tool write to enforced tables. */
 @AutoConfiguration
-@ConditionalOnClass(DelegatingDataSource.class)
+@ConditionalOnClass({DelegatingDataSource.class, MigrationSession.class})
 @ConditionalOnBooleanProperty(name = "reactive-lock.enabled", matchIfMissing = true)
 @ImportRuntimeHints(MigrationAutoConfiguration.ProxyHints.class)
 final class MigrationAutoConfiguration {

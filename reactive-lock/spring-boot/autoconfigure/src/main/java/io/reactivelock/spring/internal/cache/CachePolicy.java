@@ -1,6 +1,7 @@
 package io.reactivelock.spring.internal.cache;
 
-import io.reactivelock.spring.internal.cache.CacheInventory.Operation;
+import io.reactivelock.shared.internal.bytecode.CacheInventory;
+import io.reactivelock.shared.internal.bytecode.CacheInventory.Operation;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.concurrent.atomic.AtomicInteger;

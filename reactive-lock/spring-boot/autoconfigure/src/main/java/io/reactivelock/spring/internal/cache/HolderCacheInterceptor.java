@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.cache;
 
-import io.reactivelock.spring.internal.cache.CacheInventory.Operation;
+import io.reactivelock.shared.internal.bytecode.CacheInventory.Operation;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.HashMap;

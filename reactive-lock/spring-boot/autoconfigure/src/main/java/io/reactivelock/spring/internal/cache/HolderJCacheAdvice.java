@@ -1,6 +1,6 @@
 package io.reactivelock.spring.internal.cache;
 
-import io.reactivelock.spring.internal.cache.CacheInventory.Operation;
+import io.reactivelock.shared.internal.bytecode.CacheInventory.Operation;
 import java.lang.reflect.Method;
 import java.util.Collection;
 import java.util.List;
@@ -27,7 +27,7 @@ import org.springframework.util.function.SingletonSupplier;
  * view of each cache. For a reactive method, JCache stores the publisher and not its values. Needs the JCache API and
  * spring-context-support.
  */
-final class HolderJCacheAdvice implements MethodInterceptor, CacheInventory.Source {
+final class HolderJCacheAdvice implements MethodInterceptor, CacheBeans.Source {
     private final JCacheInterceptor original;
     private final Supplier<CachePolicy> policy;
     private final Supplier<JCacheInterceptor> forHolders;

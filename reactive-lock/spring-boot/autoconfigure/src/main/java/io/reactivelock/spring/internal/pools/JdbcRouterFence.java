@@ -4,6 +4,7 @@ import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.blocking.internal.WrappedBorrow;
 import io.reactivelock.fencing.FencingGuardOptions;
+import io.reactivelock.sql.internal.JdbcSchemaProbe;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.util.List;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.lettuce.core.RedisURI;
 import io.reactivelock.LockClient;
-import io.reactivelock.spring.internal.cache.CacheInventory.Operation;
+import io.reactivelock.shared.internal.bytecode.CacheInventory.Operation;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.sql.DriverManager;
@@ -93,7 +93,7 @@ class CacheInventoryTest {
         }
         CacheInterceptor interceptor = new CacheInterceptor();
         interceptor.setCacheOperationSource(new AnnotationCacheOperationSource());
-        CacheInventory.Source source =
+        CacheBeans.Source source =
                 (method, bean) -> HolderCacheInterceptor.operationsOf(interceptor, method, bean).stream()
                         .map(HolderCacheInterceptor::describe)
                         .toList();
@@ -102,6 +102,6 @@ class CacheInventoryTest {
                 .findFirst()
                 .orElseThrow();
         Operation operation = source.operationsOf(method, Shop.class).getFirst();
-        return new CacheInventory(beans, List.of(source)).holdsRows(operation);
+        return CacheBeans.inspect(beans, List.of(source)).holdsRows(operation);
     }
 }

@@ -3,6 +3,7 @@ package io.reactivelock.spring.internal.pools;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.sql.internal.JdbcSchemaProbe;
 import io.reactivelock.testservers.PostgresServer;
 import java.lang.reflect.Proxy;
 import java.net.SocketTimeoutException;

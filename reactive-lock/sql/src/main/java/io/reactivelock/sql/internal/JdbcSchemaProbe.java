@@ -1,4 +1,4 @@
-package io.reactivelock.spring.internal.pools;
+package io.reactivelock.sql.internal;
 
 import io.reactivelock.shared.internal.reflection.HiddenPart;
 import io.reactivelock.sql.internal.drivers.JdbcDrivers;
@@ -9,13 +9,14 @@ import java.sql.SQLException;
 import java.sql.SQLFeatureNotSupportedException;
 import java.sql.Statement;
 import java.time.Duration;
+import java.util.Optional;
 
 /**
  * Runs a fence's own queries on a connection before the application gets it.
  *
  * @param limit the timeout of each query
  */
-record JdbcSchemaProbe(Duration limit) {
+public record JdbcSchemaProbe(Duration limit) {
     private static final HiddenPart TRANSACTION = new HiddenPart(
             "whether it is in a transaction",
             "the schema probe may roll back settings that the data source has not committed",
@@ -25,22 +26,24 @@ record JdbcSchemaProbe(Duration limit) {
      * Checks whether the connection's database has the guard's schema, and whether its user can use it.
      *
      * @param isShared whether the connection is in a wrapper's transaction, which the probe must not roll back
+     * @param isFlagged whether the pool marks its connections as read-only
+     * @return empty if the guard does not support the database
      */
-    ProbeResult run(Connection connection, boolean isShared) throws SQLException {
-        String sql = ProbeResult.query(connection.getMetaData().getDatabaseProductName());
+    public Optional<GuardProbe.Result> run(Connection connection, boolean isShared, boolean isFlagged)
+            throws SQLException {
+        String sql = GuardProbe.query(connection.getMetaData().getDatabaseProductName());
         if (sql == null) {
-            return ProbeResult.ofOtherProduct(InMemoryDatabases.isBehind(connection));
+            return Optional.empty();
         }
-        return ProbeResult.parse(
-                isShared ? queryWithoutRollback(connection, sql) : queryForString(connection, sql),
-                connection.isReadOnly());
+        String reply = isShared ? queryWithoutRollback(connection, sql) : queryForString(connection, sql);
+        return Optional.of(GuardProbe.parse(reply, isFlagged));
     }
 
     /**
      * Returns whether a PostgreSQL connection was handed out inside a transaction. A rollback would undo that
      * transaction's settings, such as a tenant's schema. MySQL keeps its settings after a rollback.
      */
-    static boolean isInTransaction(Connection connection) throws SQLException {
+    public static boolean isInTransaction(Connection connection) throws SQLException {
         if (connection.getAutoCommit()) {
             return false;
         }
@@ -55,7 +58,7 @@ record JdbcSchemaProbe(Duration limit) {
     }
 
     /** Returns the single value of a query. Rolls back if the query has begun a transaction, even after a failure. */
-    String queryForString(Connection connection, String query) throws SQLException {
+    public String queryForString(Connection connection, String query) throws SQLException {
         if (isInTransaction(connection)) {
             return queryWithoutRollback(connection, query);
         }
@@ -118,7 +121,7 @@ record JdbcSchemaProbe(Duration limit) {
     }
 
     /** Returns whether a failed query was rejected, as opposed to having failed on a broken connection. */
-    boolean wasRejected(Connection connection) {
+    public boolean wasRejected(Connection connection) {
         try {
             return connection.isValid(seconds());
         } catch (SQLException broken) {

@@ -1,4 +1,4 @@
-package io.reactivelock.spring.internal.pools;
+package io.reactivelock.sql.internal;
 
 import java.sql.Connection;
 import java.sql.SQLException;
@@ -13,25 +13,24 @@ import reactor.util.Loggers;
  * Reads tokens on a replica's JDBC connection while a lock holder waits for it to catch up. The queries run on other
  * threads, so that the holder's wait can time out. Thread-safe.
  */
-final class ReplicaConnection {
-    /** The logger name must not change, because applications may configure it. */
-    private static final Logger LOG = Loggers.getLogger("io.reactivelock.spring.client.ReplicaConnection");
+public final class ReplicaConnection {
+    private static final Logger LOG = Loggers.getLogger(ReplicaConnection.class);
 
     private final Connection connection;
     private final JdbcSchemaProbe probe;
     private final Lock connectionLock = new ReentrantLock();
 
-    ReplicaConnection(Connection connection, JdbcSchemaProbe probe) {
+    public ReplicaConnection(Connection connection, JdbcSchemaProbe probe) {
         this.connection = connection;
         this.probe = probe;
     }
 
-    Mono<String> readToken(String lock) {
+    public Mono<String> readToken(String lock) {
         return Mono.fromCallable(() -> {
                     connectionLock.lock();
                     try {
                         String product = connection.getMetaData().getDatabaseProductName();
-                        return probe.queryForString(connection, ProbeResult.tokenQuery(product, lock));
+                        return probe.queryForString(connection, GuardProbe.tokenQuery(product, lock));
                     } finally {
                         connectionLock.unlock();
                     }
@@ -39,8 +38,14 @@ final class ReplicaConnection {
                 .subscribeOn(Schedulers.boundedElastic());
     }
 
+    /** Waits for a query that has outlasted the holder's wait. The probe's timeout limits that query. */
+    public void awaitIdle() {
+        connectionLock.lock();
+        connectionLock.unlock();
+    }
+
     /** Returns the connection to its pool once any running query has finished. */
-    void closeInBackground() {
+    public void closeInBackground() {
         Schedulers.boundedElastic().schedule(() -> {
             connectionLock.lock();
             try {

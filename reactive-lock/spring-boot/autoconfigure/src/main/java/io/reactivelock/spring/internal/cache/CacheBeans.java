@@ -1,12 +1,13 @@
 package io.reactivelock.spring.internal.cache;
 
 import io.reactivelock.LockClient;
+import io.reactivelock.shared.internal.bytecode.CacheInventory;
+import io.reactivelock.shared.internal.bytecode.CacheInventory.Operation;
 import io.reactivelock.shared.internal.bytecode.DatabaseTypes;
 import io.reactivelock.shared.internal.bytecode.LoaderInspector;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.pools.BeanDefinitionInspector;
 import java.lang.reflect.Method;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -24,34 +25,25 @@ import org.springframework.stereotype.Component;
 import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
-/**
- * Knows which cached methods can read a database, and which caches the application updates or evicts. Where a cache's
- * name is known only at run time, every cache counts.
- */
-final class CacheInventory {
-    private final Map<Operation, Boolean> readsDatabase = new HashMap<>();
-    private final Set<Operation> entityUpdates = new HashSet<>();
-    private final Names read = new Names();
-    private final Names loaded = new Names();
-    private final Names updated = new Names();
-
-    /** @param id distinguishes an operation from those of other methods */
-    record Operation(Object id, Set<String> caches, boolean isRead) {}
+/** Gives the application's beans and their cached methods to a {@link CacheInventory}. */
+final class CacheBeans {
+    private CacheBeans() {}
 
     /** Finds the operations of one family of annotations. */
     interface Source {
         List<Operation> operationsOf(Method method, Class<?> bean);
     }
 
-    CacheInventory(ConfigurableListableBeanFactory beans, List<? extends Source> sources) {
+    static CacheInventory inspect(ConfigurableListableBeanFactory beans, List<? extends Source> sources) {
         Map<String, Class<?>> types = new HashMap<>();
         Set<String> databases = new HashSet<>();
         Set<String> infrastructure = new HashSet<>();
+        boolean usesCachesDirectly = false;
         for (String bean : beans.getBeanNamesForType(Object.class, true, false)) {
             Class<?> type = AutoProxyUtils.determineTargetClass(beans, bean);
             if (type != null) {
                 types.put(bean, ClassUtils.getUserClass(type));
-                updated.isAll |= usesCachesDirectly(beans, bean, type);
+                usesCachesDirectly |= usesCachesDirectly(beans, bean, type);
                 boolean hasKnownDependencies = beans.containsSingleton(bean)
                         || (beans.containsBeanDefinition(bean)
                                 && beans.getMergedBeanDefinition(bean).isPrototype());
@@ -69,41 +61,16 @@ final class CacheInventory {
         types.forEach((bean, type) -> classes.merge(type, databaseUsers.contains(bean), Boolean::logicalOr));
         LoaderInspector inspector = new LoaderInspector(
                 classes,
-                classes.keySet().stream().filter(CacheInventory::isComponent).toList());
+                classes.keySet().stream().filter(CacheBeans::isComponent).toList());
+        CacheInventory inventory = new CacheInventory(inspector, usesCachesDirectly);
         for (Class<?> type : classes.keySet()) {
             for (Method method : methodsOf(type)) {
                 sources.stream()
                         .flatMap(source -> source.operationsOf(method, type).stream())
-                        .forEach(each -> add(each, inspector, type, method));
+                        .forEach(each -> inventory.add(each, type, method));
             }
         }
-    }
-
-    /**
-     * Returns whether the database can replace an operation's values. Of other values, the cache has the only copy. An
-     * update of a counter may use SQL too, so an update's code decides only if no cached method reads its cache.
-     */
-    boolean holdsRows(Operation operation) {
-        if (operation.isRead() || !read.includes(operation)) {
-            return readsDatabase.getOrDefault(operation, true);
-        }
-        return loaded.includes(operation) || entityUpdates.contains(operation);
-    }
-
-    /** Returns whether an operation's hit may be outdated. A cache that nothing updates has constant data. */
-    boolean canBeOutdated(Operation operation) {
-        return operation.isRead() && holdsRows(operation) && updated.includes(operation);
-    }
-
-    private void add(Operation operation, LoaderInspector inspector, Class<?> bean, Method method) {
-        boolean usesRows = inspector.readsDatabase(bean, method);
-        readsDatabase.merge(operation, usesRows, Boolean::logicalOr);
-        (operation.isRead() ? read : updated).add(operation);
-        if (usesRows && operation.isRead()) {
-            loaded.add(operation);
-        } else if (usesRows && DatabaseTypes.returnsEntity(bean, method)) {
-            entityUpdates.add(operation);
-        }
+        return inventory;
     }
 
     private static void addWithDependents(ConfigurableListableBeanFactory beans, String bean, Set<String> found) {
@@ -141,7 +108,7 @@ final class CacheInventory {
         }
         if (!beans.containsSingleton(bean)) {
             return beans.containsBeanDefinition(bean)
-                    && BeanDefinitionInspector.injects(beans, bean, CacheInventory::isCacheOrManager);
+                    && BeanDefinitionInspector.injects(beans, bean, CacheBeans::isCacheOrManager);
         }
         return Stream.of(beans.getDependenciesForBean(bean))
                 .filter(beans::containsBean)
@@ -158,20 +125,5 @@ final class CacheInventory {
                 || CacheManager.class.isAssignableFrom(type)
                 || ClassUtils.getAllInterfacesForClassAsSet(type).stream()
                         .anyMatch(each -> each.getName().matches("javax\\.cache\\.Cache(Manager)?"));
-    }
-
-    private static final class Names {
-        private final Set<String> names = new HashSet<>();
-        private boolean isAll;
-
-        void add(Operation operation) {
-            names.addAll(operation.caches());
-            isAll |= operation.caches().isEmpty();
-        }
-
-        boolean includes(Operation operation) {
-            Set<String> own = operation.caches();
-            return isAll || (own.isEmpty() ? !names.isEmpty() : !Collections.disjoint(names, own));
-        }
     }
 }

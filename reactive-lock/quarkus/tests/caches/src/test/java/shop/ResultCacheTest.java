@@ -1,0 +1,152 @@
+package shop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.quarkus.cache.CacheInvalidateAll;
+import io.quarkus.cache.CacheResult;
+import io.quarkus.test.QuarkusUnitTest;
+import io.quarkus.test.common.QuarkusTestResource;
+import io.reactivelock.quarkus.Locked;
+import io.reactivelock.quarkustests.ShopServers;
+import io.smallrye.mutiny.Uni;
+import io.smallrye.mutiny.unchecked.Unchecked;
+import jakarta.inject.Inject;
+import jakarta.inject.Singleton;
+import jakarta.transaction.Transactional;
+import java.sql.Connection;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import javax.sql.DataSource;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+@QuarkusTestResource(value = ShopServers.class, restrictToAnnotatedClass = true)
+class ResultCacheTest {
+    @RegisterExtension
+    static final QuarkusUnitTest APPLICATION = new QuarkusUnitTest().withEmptyApplication();
+
+    @Singleton
+    static class Stock {
+        private int codes;
+
+        @Inject
+        DataSource pool;
+
+        @CacheResult(cacheName = "sold")
+        String sold() throws SQLException {
+            return query(pool, "SELECT sold FROM item");
+        }
+
+        @CacheResult(cacheName = "sold")
+        Uni<String> soldLater(String key) {
+            return Uni.createFrom().item(Unchecked.supplier(() -> query(pool, "SELECT sold FROM item")));
+        }
+
+        @CacheResult(cacheName = "constant")
+        String constant() throws SQLException {
+            return query(pool, "SELECT random()");
+        }
+
+        @CacheResult(cacheName = "codes")
+        int code() {
+            return ++codes;
+        }
+
+        @CacheInvalidateAll(cacheName = "sold")
+        @CacheInvalidateAll(cacheName = "codes")
+        void forget() {}
+    }
+
+    @Singleton
+    static class Sales {
+        @Locked("item")
+        @Transactional
+        <T> T fenced(Callable<T> work) throws Exception {
+            return work.call();
+        }
+
+        @Locked(value = "item", fenced = false)
+        <T> T unfenced(Callable<T> work) throws Exception {
+            return work.call();
+        }
+    }
+
+    @Inject
+    Stock stock;
+
+    @Inject
+    Sales sales;
+
+    @Inject
+    DataSource pool;
+
+    @BeforeEach
+    void createItem() throws SQLException {
+        try (Connection connection = pool.getConnection();
+                Statement statement = connection.createStatement()) {
+            statement.execute("CREATE TABLE IF NOT EXISTS item AS SELECT 0 AS sold");
+        }
+    }
+
+    @Test
+    void theSubscriberOfAUniDecides() throws Exception {
+        Duration patience = Duration.ofMinutes(2);
+        Uni<String> sold = stock.soldLater("item");
+        String cached = sold.await().atMost(patience);
+        String current = sell();
+
+        assertThat(sales.fenced(() -> sold.await().atMost(patience))).isEqualTo(current);
+        assertThat(sold.await().atMost(patience)).isEqualTo(cached);
+    }
+
+    @Test
+    void onlyAFencedHolderBypassesACacheOfRows() throws Exception {
+        stock.forget();
+        String cached = stock.sold();
+        String current = sell();
+
+        assertThat(sales.fenced(stock::sold)).isEqualTo(current);
+        assertThat(sales.unfenced(stock::sold)).isEqualTo(cached);
+        assertThat(stock.sold()).isEqualTo(cached);
+    }
+
+    @Test
+    void aRolledBackRowDoesNotReachTheCache() throws Exception {
+        stock.forget();
+        String committed = sell();
+
+        assertThatThrownBy(() -> sales.fenced(() -> {
+                    sell();
+                    throw new IllegalStateException("declined at " + stock.sold());
+                }))
+                .hasMessage("declined at " + (Integer.parseInt(committed) + 1));
+        assertThat(stock.sold()).isEqualTo(committed);
+    }
+
+    @Test
+    void aHolderUsesConstantRowsAndValuesThatNoDatabaseHas() throws Exception {
+        String constant = stock.constant();
+        int code = stock.code();
+
+        assertThat(sales.fenced(stock::constant)).isEqualTo(constant);
+        assertThat(sales.fenced(stock::code)).isEqualTo(code);
+    }
+
+    private String sell() throws SQLException {
+        return query(pool, "UPDATE item SET sold = sold + 1 RETURNING sold");
+    }
+
+    static String query(DataSource pool, String sql) throws SQLException {
+        try (Connection connection = pool.getConnection();
+                Statement statement = connection.createStatement();
+                ResultSet rows = statement.executeQuery(sql)) {
+            rows.next();
+            return rows.getString(1);
+        }
+    }
+}
