@@ -165,8 +165,12 @@ class OperatorCommandsTest {
                 .block(PATIENCE);
         locks.close().block(PATIENCE);
 
-        assertThat(new Call("", "show", name).out()).contains("FAILED after", "1; its period is repeated from 2");
-        assertThat(new Call("", "show", "--json", name).out()).contains("\"attempt\":1,\"nextAttempt\":\"2");
+        Call show = new Call("", "show", name);
+        assertThat(show.code()).isEqualTo(ExitCode.NO);
+        assertThat(show.out()).contains("FAILED after", "1; its period is repeated from 2");
+        Call json = new Call("", "show", "--json", name);
+        assertThat(json.code()).isEqualTo(ExitCode.NO);
+        assertThat(json.out()).contains("\"attempt\":1,\"nextAttempt\":\"2");
     }
 
     @Test

@@ -132,7 +132,7 @@ class JobAlertTest {
 
     @Test
     void reportsAFailureOnlyAfterTheLastAttempt() throws Exception {
-        attempts = 5;
+        attempts = 7; // the last one starts 31.5 minutes after the first
         restartAll();
         runUntil(59);
         work = Mono.error(new IllegalStateException("as planned"));
@@ -140,10 +140,10 @@ class JobAlertTest {
         work = Mono.empty();
         runUntil(119);
         work = Mono.error(new IllegalStateException("as planned"));
-        runUntil(150);
+        runUntil(160);
         work = Mono.empty();
 
-        assertFires("ReactiveLockJobFailed", minute -> minute >= 133 && minute < 157);
+        assertFires("ReactiveLockJobFailed", minute -> minute >= 157 && minute < 180);
     }
 
     private void restartAll() {

@@ -2,15 +2,21 @@ package io.reactivelock.upgrades.application;
 
 import static io.reactivelock.upgrades.application.Scenario.await;
 
+import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
+import io.reactivelock.LockObserver.JobOutcome;
 import io.reactivelock.LockRequest;
 import io.reactivelock.recipes.JobRun;
 import io.reactivelock.recipes.LockedJob;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 import reactor.core.Disposable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
@@ -23,7 +29,51 @@ public final class DailyJob {
     /** The recorded period. It lies far from the time of the recording, so the tests do not move its token. */
     public static final Instant PERIOD = Instant.parse("2020-01-01T00:00:00Z");
 
+    /** The environment variable with the period for {@link #failOnce}. */
+    public static final String PERIOD_VARIABLE = "JOB_PERIOD";
+
     private DailyJob() {}
+
+    /** Lets the schedule trigger one period, whose work fails, and prints whether that work has started. */
+    static void failOnce(Application application) {
+        Instant period = Instant.parse(System.getenv(PERIOD_VARIABLE));
+        StoppedClock clock = new StoppedClock(period.minusMillis(10));
+        AtomicReference<JobOutcome> outcome = new AtomicReference<>();
+        LockObserver observer = new LockObserver() {
+            @Override
+            public void jobEnded(ObservedJob job, JobOutcome ended) {
+                outcome.set(ended);
+            }
+        };
+        Disposable schedule = job(application, NAME, clock, observer, "released")
+                .every(Scenario.DAY, lease -> Mono.error(new IllegalStateException("as planned")))
+                .subscribe();
+        clock.time = period;
+        JobOutcome result = poll(Mono.fromSupplier(outcome::get));
+        schedule.dispose();
+        if (result != JobOutcome.MISSED) {
+            System.out.println("started " + (result == JobOutcome.FAILED));
+        }
+    }
+
+    /** Makes one call of a job with the default lease time, and returns whether its work has started. */
+    public static boolean starts(
+            Application application,
+            String name,
+            Instant time,
+            boolean fails,
+            BiFunction<LockedJob, Function<Lease, Mono<Void>>, Mono<Void>> call) {
+        LockClient locks = LockClient.create(
+                application.backend(), LockClientOptions.defaults().scheduler(new StoppedClock(time)));
+        LockedJob job = LockedJob.create(locks, LockRequest.of(name).waitTime(Scenario.PATIENCE), "today");
+        AtomicBoolean hasStarted = new AtomicBoolean();
+        await(call.apply(job, lease -> {
+                    hasStarted.set(true);
+                    return fails ? Mono.error(new IllegalStateException("as planned")) : Mono.empty();
+                })
+                .onErrorComplete(IllegalStateException.class));
+        return hasStarted.get();
+    }
 
     static void record(Application application) {
         runOnce(application, NAME);

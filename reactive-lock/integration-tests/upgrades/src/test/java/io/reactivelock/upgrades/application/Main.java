@@ -22,6 +22,7 @@ public final class Main {
             switch (arguments[0]) {
                 case "start" -> {}
                 case "record" -> record(application);
+                case "job" -> DailyJob.failOnce(application);
                 case "count" -> count(application);
                 default -> throw new IllegalArgumentException("No task " + arguments[0]);
             }

@@ -10,6 +10,7 @@ import io.smallrye.mutiny.Uni;
 import jakarta.annotation.PostConstruct;
 import jakarta.transaction.Transactional;
 import jakarta.transaction.Transactional.TxType;
+import java.time.LocalDate;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
@@ -80,6 +81,20 @@ class MethodValidatorTest {
         @Locked(value = "a", fenced = false, oncePerPeriod = true)
         void unscheduled() {}
 
+        @Locked(value = "a", fenced = false, attempts = 2)
+        void attemptsAlone() {}
+
+        @Locked(value = "a", fenced = false, period = "day")
+        void constantPeriod(LocalDate day) {}
+
+        @Locked(value = "a", fenced = false, period = "{day}")
+        void numberAsPeriod(int day) {}
+
+        @Locked(value = "a", fenced = false, onBusy = Locked.OnBusy.SKIP)
+        int skippedPrimitive() {
+            return 1;
+        }
+
         @Locked(
                 value = {"a", "b"},
                 fenced = false,
@@ -142,6 +157,10 @@ class MethodValidatorTest {
         "isStatic, private or static",
         "callback, lifecycle callback",
         "unscheduled, exactly one @Scheduled",
+        "attemptsAlone, add oncePerPeriod = true or period",
+        "constantPeriod, as in {day}",
+        "numberAsPeriod, has the type int",
+        "skippedPrimitive, return its wrapper type",
         "jobWithTwoLocks, a single lock"
     })
     void reportsEachMistakeWithItsMethod(String method, String rule) {

@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import org.springframework.scheduling.Trigger;
 import org.springframework.scheduling.support.NoOpTaskScheduler;
 import org.springframework.scheduling.support.SimpleTriggerContext;
+import org.springframework.scheduling.support.TaskUtils;
 import reactor.core.Disposable;
 import reactor.core.scheduler.Scheduler;
 import reactor.test.scheduler.VirtualTimeScheduler;
@@ -59,7 +60,7 @@ final class SimulatedTaskScheduler extends NoOpTaskScheduler implements AutoClos
         long delay = Duration.between(now(), due).plus(lateness.get()).toMillis();
         worker.schedule(
                 () -> {
-                    task.run();
+                    TaskUtils.decorateTaskWithErrorHandler(task, null, true).run();
                     repeat(task, next.apply(due), next);
                 },
                 Math.max(1, delay),
