@@ -27,8 +27,9 @@ record Fingerprint(String exact, String canonical, Map<Scope, String> scopes) {
     /** Returns the scope that keeps a request from the response that is stored with this fingerprint, if any. */
     @Nullable
     Scope conflictWith(Fingerprint retry) {
-        return scopes.keySet().stream()
-                .filter(scope -> !scopes.get(scope).equals(retry.scopes.get(scope)))
+        return scopes.entrySet().stream()
+                .filter(scope -> !scope.getValue().equals(retry.scopes.get(scope.getKey())))
+                .map(Map.Entry::getKey)
                 .findFirst()
                 .orElse(null);
     }

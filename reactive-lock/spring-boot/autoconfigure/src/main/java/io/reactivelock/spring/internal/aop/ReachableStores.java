@@ -84,7 +84,7 @@ final class ReachableStores {
                 }
             });
         }
-        return found;
+        return List.copyOf(found);
     }
 
     /** Spring's own beans declare every optional collaborator, so the recorded ones count once such a bean exists. */
