@@ -2,8 +2,11 @@ package io.reactivelock.fencing.internal.mysql;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.FencingGuardException.Kind;
+import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.internal.session.FenceErrors.Stage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,6 +48,19 @@ class MySqlErrorsTest {
 
         assertThat(((FencingGuardException) errors.ofConnecting("advance", wrapped)).kind())
                 .isEqualTo(Kind.PERMANENT);
+    }
+
+    @Test
+    void aLostAdvanceIsAStaleToken() { // E2
+        MySqlErrors notAdvanced = new MySqlErrors(error -> 31102);
+        FencingToken token = new FencingToken(7, new Holder(1, 1));
+        Throwable lost = new IllegalStateException("the fence has lost its advance to this token");
+        Throwable forgotten = new IllegalStateException("the resource has no fence row");
+
+        assertThat(notAdvanced.ofFence("write", "a", token, lost))
+                .isInstanceOf(StaleTokenException.class)
+                .hasMessageContaining("acquire the lock again");
+        assertThat(notAdvanced.ofFence("write", "a", token, forgotten)).isSameAs(forgotten);
     }
 
     private static final class Numbered extends RuntimeException {
