@@ -51,7 +51,7 @@ import reactor.test.scheduler.VirtualTimeScheduler;
 class CommandBatcherTest {
     private static final Pattern EVALSHA = Pattern.compile("cmdstat_evalsha:calls=\\d+,usec=(\\d+)");
 
-    /** Stands still unless a test moves it, so that each reply is as quick as on loopback. */
+    /** Stands still, so that each reply is as quick as on loopback. */
     private final VirtualTimeScheduler time = VirtualTimeScheduler.create();
 
     private RedisServer server;
@@ -103,10 +103,10 @@ class CommandBatcherTest {
     @Test
     @DisplayName("on a network, commands of any thread reach Redis while the earlier replies are on their way")
     void waitsForNoReplyOnANetwork() {
-        time.advanceTimeBy(Duration.ofSeconds(1)); // forgets the quick replies
+        RedisLockBackend distant = backend.keyPrefix(fixture.prefix); // has seen no quick reply
         proxy.holdReplies();
         Mono<List<AttemptResult>> results = Flux.range(0, 12)
-                .flatMap(i -> backend.tryAcquire(command("n" + i, holder())).subscribeOn(Schedulers.boundedElastic()))
+                .flatMap(i -> distant.tryAcquire(command("n" + i, holder())).subscribeOn(Schedulers.boundedElastic()))
                 .collectList()
                 .cache();
         results.subscribe();

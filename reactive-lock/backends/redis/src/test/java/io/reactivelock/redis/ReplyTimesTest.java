@@ -37,7 +37,7 @@ class ReplyTimesTest {
     @Test
     void keepsWaitingOnLoopbackAfterAPause() {
         reply(0, 60);
-        reply(0, 500_000);
+        reply(0, 5_000_000);
 
         assertThat(waitsBehindACall()).isTrue();
     }
@@ -50,13 +50,14 @@ class ReplyTimesTest {
     }
 
     @Test
-    void stopsWaitingAfterASecondOfSlowReplies() {
-        reply(0, 60);
-        for (int i = 0; i < 1_000; i++) {
-            reply(0, 1_000);
+    void waitsOnTrialForAFewCallsWhileAllRepliesAreSlow() {
+        int waits = 0;
+        for (int i = 0; i < 512; i++) {
+            reply(15, 1_000);
+            waits += replies.isWorthWaiting(15) ? 1 : 0;
         }
 
-        assertThat(waitsBehindACall()).isFalse();
+        assertThat(waits).isEqualTo(16);
     }
 
     @Test
