@@ -20,7 +20,8 @@ public final class PgBouncer implements AutoCloseable {
     private final Path log;
     private final ServerProcess process;
 
-    private PgBouncer(int port, PostgresServer server, String login, String mode, int poolSize) throws IOException {
+    private PgBouncer(int port, PostgresServer server, String database, String login, String mode, int poolSize)
+            throws IOException {
         this.port = port;
         Path directory = Files.createTempDirectory("reactive-lock-pgbouncer-");
         log = directory.resolve("log");
@@ -36,7 +37,7 @@ public final class PgBouncer implements AutoCloseable {
                 default_pool_size = %7$d
                 ignore_startup_parameters = extra_float_digits, search_path
                 """.formatted(
-                        server.database(), server.host(), server.port(), login, port, mode, poolSize));
+                        database, server.host(), server.port(), login, port, mode, poolSize));
         // PgBouncer refuses to run as root, so another user must be able to read the file
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         String command = EXECUTABLE.command();
@@ -66,7 +67,7 @@ public final class PgBouncer implements AutoCloseable {
     public static PgBouncer start(PostgresServer server, String schema, String mode) {
         String password = server.password().isEmpty() ? "none" : server.password();
         String login = "user=%s password=%s connect_query='SET search_path = %s'";
-        return launch(server, login.formatted(server.username(), password, schema), mode, 3);
+        return launch(server, server.database(), login.formatted(server.username(), password, schema), mode, 3);
     }
 
     /**
@@ -80,12 +81,24 @@ public final class PgBouncer implements AutoCloseable {
      * @throws IllegalStateException if PgBouncer is missing
      */
     public static PgBouncer startForRole(PostgresServer server, String role, String mode, int poolSize) {
-        return launch(server, "user=" + role, mode, poolSize);
+        return launch(server, server.database(), "user=" + role, mode, poolSize);
     }
 
-    private static PgBouncer launch(PostgresServer server, String login, String mode, int poolSize) {
+    /**
+     * Starts a pooler in transaction mode for another database than the server's own, with 20 sessions.
+     *
+     * @param server the server behind the pooler
+     * @param database the name of the database
+     * @return the running pooler, which the caller must close
+     */
+    public static PgBouncer startForDatabase(PostgresServer server, String database) {
+        String password = server.password().isEmpty() ? "none" : server.password();
+        return launch(server, database, "user=" + server.username() + " password=" + password, "transaction", 20);
+    }
+
+    private static PgBouncer launch(PostgresServer server, String database, String login, String mode, int poolSize) {
         return Ports.tryUntilFree(port -> {
-            PgBouncer started = new PgBouncer(port, server, login, mode, poolSize);
+            PgBouncer started = new PgBouncer(port, server, database, login, mode, poolSize);
             started.process.awaitPort();
             return started;
         });

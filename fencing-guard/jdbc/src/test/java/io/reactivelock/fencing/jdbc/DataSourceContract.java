@@ -22,6 +22,7 @@ import io.reactivelock.fencing.r2dbc.GuardDatabase;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.RoundTrips;
 import io.reactivelock.fencing.r2dbc.SpareDatabases;
+import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
@@ -163,6 +164,25 @@ abstract class DataSourceContract {
         assertThat(guard.highestToken(resource).block(PATIENCE))
                 .as("a permit never advances")
                 .isNull();
+    }
+
+    @Test
+    void rejectsAWriteUnderAReadLockInsideAFencedTransaction() throws SQLException { // W3
+        LockRequest inner = request.name(resource + "+");
+        try (Connection connection = fenced.getConnection()) {
+            connection.setAutoCommit(false);
+            blocking.runWithLock(request, outer -> {
+                add(connection);
+                blocking.runWithLock(inner.name(resource + "-").permits(1, 2), rateLimit -> add(connection));
+                blocking.runWithLock(inner.permits(1, Shares.TOTAL), reader -> {
+                    PoolOfOne.ask(connection, "SELECT 1");
+                    assertThatThrownBy(() -> add(connection)).hasMessageContaining("began before the lock");
+                });
+                connection.commit();
+            });
+        }
+
+        assertThat(amount()).isEqualTo(2);
     }
 
     @Test

@@ -6,6 +6,8 @@ enum Contract {
     WRITES,
     /** {@link EntityScenarios}. */
     ENTITIES,
+    /** {@link JoiningScenarios}. */
+    JOINING,
     /** {@link io.reactivelock.conformance.framework.FrameworkContract}. */
     FRAMEWORK
 }

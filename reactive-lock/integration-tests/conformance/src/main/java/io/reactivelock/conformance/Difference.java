@@ -52,6 +52,7 @@ public enum Difference {
             VERTX_WITH_LOCK,
             MUTINY,
             MUTINY_WITH_LOCK),
+    REJECTED("Rejected", Guarantee.LOCK_IN_TRANSACTION, JDBC, JDBC_WITH_GUARD, QUARKUS_REACTIVE, QUARKUS_ORM),
     DETACHED_ENTITY("Detached entity", Guarantee.EARLIER_ENTITY, QUARKUS_REACTIVE),
     STORE_IN_READINESS("Readiness", Guarantee.READINESS, QUARKUS_REACTIVE, QUARKUS_ORM);
 

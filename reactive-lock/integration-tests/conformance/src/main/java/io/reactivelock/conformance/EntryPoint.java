@@ -17,10 +17,10 @@ public enum EntryPoint {
     JDBC("JDBC"),
     /** A blocking client with a guard, which advances before the work. */
     JDBC_WITH_GUARD("JDBC"),
-    SPRING_REACTIVE("Spring reactive", Contract.FRAMEWORK),
-    SPRING_BLOCKING("Spring blocking", Contract.FRAMEWORK),
+    SPRING_REACTIVE("Spring reactive", Contract.JOINING, Contract.FRAMEWORK),
+    SPRING_BLOCKING("Spring blocking", Contract.JOINING, Contract.FRAMEWORK),
     /** Hibernate with open-in-view and a second-level cache. */
-    SPRING_JPA("Spring blocking", Contract.ENTITIES),
+    SPRING_JPA("Spring blocking", Contract.JOINING, Contract.ENTITIES),
     QUARKUS_REACTIVE("Quarkus reactive", Contract.ENTITIES, Contract.FRAMEWORK),
     QUARKUS_ORM("Quarkus ORM", Contract.ENTITIES, Contract.FRAMEWORK);
 

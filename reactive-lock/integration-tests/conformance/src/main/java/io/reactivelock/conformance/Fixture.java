@@ -7,6 +7,8 @@ import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockObserver;
 import io.reactivelock.fencing.FencingGuardOptions;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import io.reactivelock.testservers.PgBouncer;
+import io.reactivelock.testservers.PostgresServer;
 import io.reactivelock.testservers.TcpFaults.Cut;
 import io.reactivelock.testservers.TcpProxy;
 import java.time.Duration;
@@ -16,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /** The environment of a subject: a lock store that a scenario controls, and a real database behind a proxy. */
 public final class Fixture implements AutoCloseable {
@@ -39,10 +42,15 @@ public final class Fixture implements AutoCloseable {
     private final Set<String> lost = ConcurrentHashMap.newKeySet();
     private final boolean isShared;
 
-    private Fixture(Server server, boolean isShared) {
+    private final @Nullable PgBouncer pooler;
+
+    private Fixture(Server server, boolean isShared, boolean hasPooler) {
         this.isShared = isShared;
         this.bank = Bank.on(server);
-        this.proxy = TcpProxy.to(bank.address.host(), bank.address.port());
+        this.pooler = hasPooler ? PgBouncer.startForDatabase(PostgresServer.shared(), bank.address.database()) : null;
+        this.proxy = pooler == null
+                ? TcpProxy.to(bank.address.host(), bank.address.port())
+                : TcpProxy.to("127.0.0.1", pooler.port());
         this.locks =
                 LockClient.create(releaseReplies, LockClientOptions.defaults().observer(new LockObserver() {
                     @Override
@@ -54,12 +62,17 @@ public final class Fixture implements AutoCloseable {
 
     /** Returns a fixture for one scenario. */
     public static Fixture on(Server server) {
-        return new Fixture(server, false);
+        return new Fixture(server, false, false);
+    }
+
+    /** Returns a fixture for one scenario, whose subject reaches PostgreSQL through PgBouncer in transaction mode. */
+    static Fixture behindPgBouncer() {
+        return new Fixture(Server.POSTGRESQL, false, true);
     }
 
     /** Returns the fixture of an application that starts only once. Its scenarios must run one at a time. */
     public static synchronized Fixture shared(Server server) {
-        return SHARED.computeIfAbsent(server, key -> new Fixture(key, true));
+        return SHARED.computeIfAbsent(server, key -> new Fixture(key, true, false));
     }
 
     public Environment environment() {
@@ -126,6 +139,9 @@ public final class Fixture implements AutoCloseable {
         if (!isShared) {
             locks.close().block(Patience.LIMIT);
             proxy.close();
+        }
+        if (pooler != null) {
+            pooler.close();
         }
     }
 }

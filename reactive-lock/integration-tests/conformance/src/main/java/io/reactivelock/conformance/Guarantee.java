@@ -21,10 +21,11 @@ public enum Guarantee {
     FAILED_ADVANCE("A failed advance fails the call and frees the lock"),
     STRICT_DEFAULT("A database that defaults to SERIALIZABLE uses it for the work, and fences still advance"),
     LATE_STATEMENT("Nothing is written through the work's connection or lease after the call"),
-    LOCK_IN_TRANSACTION("A lock inside a transaction is rejected"),
+    LOCK_IN_TRANSACTION("A lock inside a transaction lasts until that transaction ends"),
     ENFORCED_TABLE("An enforced table accepts only the holder's writes"),
     CONTEXT("The work keeps its caller's thread or context"),
 
+    JOINED_TRANSACTION("Such a transaction is fenced, uses no old snapshot, and starves no holder", Contract.JOINING),
     EARLIER_ENTITY("Saving an entity from before the lock loses no update", Contract.ENTITIES),
     CACHED_ENTITY("A holder bypasses Hibernate's second-level cache, unless it asks for it", Contract.ENTITIES),
     STARTUP("Startup needs neither Redis nor the database", Contract.FRAMEWORK),

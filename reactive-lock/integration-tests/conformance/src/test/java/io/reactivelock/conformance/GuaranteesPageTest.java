@@ -89,6 +89,7 @@ class GuaranteesPageTest {
     @ParameterizedTest
     @CsvSource({
         "WRITES, ConformanceTest.java, extends (Write|Guard)Contract",
+        "JOINING, ConformanceTest.java, implements .*JoiningScenarios",
         "ENTITIES, ConformanceTest.java, implements EntityScenarios",
         "FRAMEWORK, FrameworkTest.java, extends (FrameworkContract|SpringFramework)"
     })

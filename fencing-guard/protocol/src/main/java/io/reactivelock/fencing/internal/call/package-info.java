@@ -17,6 +17,9 @@
  * <p>{@code Dialect} has what these steps need to know about a database, such as its error codes. {@code SchemaLocator}
  * finds the guard's tables for a session that has changed its schema, and {@code HomeSchema} keeps the setup out of
  * such a session's schema.
+ *
+ * <p>Transactions that wait for a lock can have all pooled connections. {@code SpareSessions} and {@code PoolOverflow}
+ * then give the holder a connection outside the pool.
  */
 @NullMarked
 package io.reactivelock.fencing.internal.call;

@@ -148,9 +148,19 @@ public final class FencedLeases<C> {
         return ofApplication(context, state -> !state.isShared);
     }
 
-    /** Returns the options of the first guard that has a record of a fenced token. */
+    /** Like {@link #anywhere}, with the permits and read locks. */
+    public static SortedMap<String, FencingToken> withShared(ContextView context) {
+        return ofApplication(context, _ -> true);
+    }
+
+    /** Returns the options of the first SQL guard that has a record of a fenced token, or else of its first record. */
     public static FencingGuardOptions optionsOf(FencingToken token) {
-        Object guard = KnownTokens.track(token).advances().getFirst().guard();
+        List<Advance> records = KnownTokens.track(token).advances();
+        Object guard = records.stream()
+                .map(Advance::guard)
+                .filter(FencedLeases.class::isInstance)
+                .findFirst()
+                .orElse(records.getFirst().guard());
         return guard instanceof FencedLeases<?> leases ? leases.runner.options() : (FencingGuardOptions) guard;
     }
 

@@ -11,6 +11,7 @@
  *   <li>The dialect sends the SQL. It implements {@code Fences} for the guard's own calls, {@code TransactionFence} for
  *       an application's transaction, {@code Operations} for operation ids, and {@code CleanupSql} for the deletion of
  *       old fences.
+ *   <li>If a transaction is older than its lock, {@code SnapshotCheck} proves that it sees the advance.
  *   <li>While a transaction locks a fence, {@code KeepAlive} shows the server that its holder is not paused.
  * </ol>
  */

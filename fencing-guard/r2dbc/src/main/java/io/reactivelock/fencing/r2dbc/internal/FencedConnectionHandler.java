@@ -93,6 +93,9 @@ final class FencedConnectionHandler extends Handle {
                         .proxy(BarrierHandler.INTERFACES);
             }
             default -> {
+                if (name.equals("rollbackTransactionToSavepoint")) {
+                    controller.current().fence().afterSavepointRollback();
+                }
                 Object value =
                         method.invoke(BarrierHandler.receiver(delegate, method, controller.barrier()), arguments);
                 Object wrapped = wrap(value, name.equals("copyIn") ? UserStatement.WRITING : UserStatement.NONE);
@@ -127,7 +130,7 @@ final class FencedConnectionHandler extends Handle {
             return wrap(value, statement);
         }
         if (method.getName().equals("add")) {
-            statement = connection.leases.runner().read(statement, String.valueOf(arguments[0]));
+            statement = connection.leases().runner().read(statement, String.valueOf(arguments[0]));
             batchSql.add(String.valueOf(arguments[0]));
         }
         if (value instanceof Batch other && value != target) {
@@ -153,7 +156,7 @@ final class FencedConnectionHandler extends Handle {
                 .<Supplier<UserRequest>>map(sql -> () -> {
                     Batch part = connection.delegate.createBatch().add(sql);
                     return new UserRequest(
-                            part, part.execute(), connection.leases.runner().read(UserStatement.NONE, sql));
+                            part, part.execute(), connection.leases().runner().read(UserStatement.NONE, sql));
                 })
                 .toList();
     }

@@ -49,7 +49,6 @@ import reactor.util.context.Context;
  */
 final class FencedR2dbcConnection {
     final Connection delegate;
-    final FencedLeases.Chain<Connection> leases;
     final TransactionController controller;
 
     private final RequestQueue queue = new RequestQueue();
@@ -78,12 +77,15 @@ final class FencedR2dbcConnection {
     FencedR2dbcConnection(
             Connection delegate, FencedLeases.Chain<Connection> leases, @Nullable ReplyTimeouts leakTimer) {
         this.delegate = delegate;
-        this.leases = leases;
         this.controller = new TransactionController(delegate, leases);
         this.isManagedByFramework = leakTimer != null;
         if (leakTimer != null) {
             leakDetector.start(leakTimer, leases, controller, closing);
         }
+    }
+
+    FencedLeases.Chain<Connection> leases() {
+        return controller.leases;
     }
 
     /** Queues a step that runs to its end even after a cancellation. It fails if the connection is closed. */
@@ -203,7 +205,7 @@ final class FencedR2dbcConnection {
     Mono<Void> commit() {
         return unlessClosed(Mono.defer(() -> {
             controller.markDemarcated();
-            boolean waitsUnderLease = (!queue.isIdle() || !controller.barrier().isIdle()) && !leases.hasEnded();
+            boolean waitsUnderLease = (!queue.isIdle() || !controller.barrier().isIdle()) && !leases().hasEnded();
             return enqueue(waitsUnderLease ? controller::commitUnlessLeaseLost : controller::commit);
         }));
     }
@@ -227,7 +229,7 @@ final class FencedR2dbcConnection {
         if (!isManagedByFramework
                 || !controller.isInTransaction()
                 || controller.barrier().isIdle()
-                || !leases.hasEnded()) {
+                || !leases().hasEnded()) {
             return Mono.empty();
         }
         // The lease of a cancelled call has ended too, but its statement may finish.
@@ -279,13 +281,13 @@ final class FencedR2dbcConnection {
             return release(controller.mustDiscardConnection());
         }
         if (!isCancelled && controller.losesWriteAtClose()) {
-            RolledBackWrites.report(leases.context(), leases.tokens().firstKey());
+            RolledBackWrites.report(leases().context(), leases().tokens().firstKey());
         }
         Mono<Void> cleanup = queue.run(() -> {
             isReleased = true;
             return controller.beforeClose(isCancelled);
         });
-        return leases.runner()
+        return leases().runner()
                 .timeouts()
                 .limit(cleanup)
                 .then(Mono.fromSupplier(controller::mustDiscardConnection))
@@ -300,7 +302,7 @@ final class FencedR2dbcConnection {
         }
         controller.warnIfForeign();
         Mono<Void> release = Mono.create(sink -> PooledConnections.release(
-                delegate, mustDiscard, leases.runner().timeouts(), Context.of(sink.contextView()), sink::success));
+                delegate, mustDiscard, leases().runner().timeouts(), Context.of(sink.contextView()), sink::success));
         return mustDiscard ? controller.stopStatement().then(release) : release;
     }
 }

@@ -61,7 +61,7 @@ final class RecordedStatement {
     RecordedStatement(FencedR2dbcConnection connection, String sql) {
         this.connection = connection;
         this.sql = sql;
-        this.effects = connection.leases.runner().read(UserStatement.NONE, sql);
+        this.effects = connection.leases().runner().read(UserStatement.NONE, sql);
     }
 
     UserStatement effects() {

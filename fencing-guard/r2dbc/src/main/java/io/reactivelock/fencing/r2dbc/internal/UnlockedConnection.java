@@ -2,11 +2,14 @@ package io.reactivelock.fencing.r2dbc.internal;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.R2dbcNonTransientResourceException;
+import io.r2dbc.spi.Wrapped;
 import io.reactivelock.fencing.internal.call.CallRunner;
+import io.reactivelock.fencing.internal.fence.FencedLeases;
 import io.reactivelock.sql.internal.drivers.PooledConnections;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
@@ -43,7 +46,10 @@ final class UnlockedConnection implements InvocationHandler {
         ROLLING_BACK
     }
 
-    private final Connection delegate;
+    /** Set once a lock has joined the open transaction. All later calls then pass through it. */
+    volatile @Nullable FencedR2dbcConnection fenced;
+
+    private volatile Connection delegate;
     private final Supplier<CallRunner<Connection>> runner;
     private volatile State state = State.IDLE;
 
@@ -56,6 +62,8 @@ final class UnlockedConnection implements InvocationHandler {
     /** Whether a savepoint or manual-commit mode has begun a transaction, which the pool's close would not roll back. */
     private volatile boolean isImplicit;
 
+    private volatile boolean hasStatements;
+
     /** The thread that is signalling the success of a begin. */
     private volatile @Nullable Thread completingThread;
 
@@ -66,6 +74,35 @@ final class UnlockedConnection implements InvocationHandler {
     UnlockedConnection(Connection delegate, Supplier<CallRunner<Connection>> runner) {
         this.delegate = delegate;
         this.runner = runner;
+    }
+
+    /** Returns the instance behind any number of wrappers, or null if there is none. */
+    static @Nullable UnlockedConnection behind(Connection connection) {
+        if (connection instanceof Proxy && Proxy.getInvocationHandler(connection) instanceof UnlockedConnection own) {
+            return own;
+        }
+        return connection instanceof Wrapped<?> wrapper && wrapper.unwrap() instanceof Connection inner
+                ? behind(inner)
+                : null;
+    }
+
+    Object source() {
+        return runner.get().source();
+    }
+
+    /** Returns the fenced form of this connection. The first call creates it with these leases. */
+    synchronized FencedR2dbcConnection fence(FencedLeases.Chain<Connection> leases, boolean isReadOnly) {
+        FencedR2dbcConnection known = fenced;
+        if (known == null) {
+            if (release != null) {
+                throw released();
+            }
+            known = new FencedR2dbcConnection(delegate, leases, null);
+            known.controller.adopt(state != State.IDLE, hasStatements, isReadOnly);
+            fenced = known;
+            delegate = FencedConnectionHandler.of(known);
+        }
+        return known;
     }
 
     /** Returns the borrower's connection. It unwraps to the same object as the pool's connection does. */
@@ -88,7 +125,10 @@ final class UnlockedConnection implements InvocationHandler {
                     Boolean.TRUE.equals(arguments[0])
                             ? request(method, arguments)
                             : beginImplicitly(request(method, arguments));
-                case "createStatement", "createBatch" -> invokeUnlessReleased(method, arguments);
+                case "createStatement", "createBatch" -> {
+                    hasStatements = true;
+                    yield invokeUnlessReleased(method, arguments);
+                }
                 default -> method.invoke(delegate, arguments);
             };
         } catch (InvocationTargetException e) {
@@ -211,7 +251,7 @@ final class UnlockedConnection implements InvocationHandler {
                 return afterCancel(cancelRequest);
             });
         }
-        if (state == State.IDLE) {
+        if (state == State.IDLE && fenced == null) {
             isTakenBack = true;
             return Mono.fromRunnable(cancelRequest);
         }
@@ -221,6 +261,10 @@ final class UnlockedConnection implements InvocationHandler {
 
     /** Discards the connection if the rollback fails, or takes longer than the reply timeout. It never fails. */
     private Mono<Void> rollBackAndRelease() {
+        FencedR2dbcConnection known = fenced;
+        if (known != null) {
+            return known.closeAfterCancel();
+        }
         CallRunner<Connection> calls = runner.get();
         return calls.timeouts()
                 .limit(begin.onErrorComplete().then(driverRollback()))

@@ -21,12 +21,14 @@ public final class TransactionWaiters {
 
     /** Marks the acquire of a caller that keeps a pooled connection meanwhile, also that of a suspended transaction. */
     public static Mono<Lease> keepingConnection(Mono<Lease> acquire) {
-        return Mono.using(
-                () -> Schedulers.parallel()
-                        .schedulePeriodically(
-                                TransactionWaiters::relieve, PATIENCE_NANOS, PATIENCE_NANOS, TimeUnit.NANOSECONDS),
-                _ -> acquire,
-                Disposable::dispose);
+        return Mono.using(TransactionWaiters::begin, _ -> acquire, Disposable::dispose);
+    }
+
+    /** Marks such a caller's wait until the result is disposed. */
+    public static Disposable begin() {
+        return Schedulers.parallel()
+                .schedulePeriodically(
+                        TransactionWaiters::relieve, PATIENCE_NANOS, PATIENCE_NANOS, TimeUnit.NANOSECONDS);
     }
 
     /**

@@ -62,6 +62,21 @@ public final class ForeignMember {
         return method(type, CONSTRUCTOR, parameterTypes);
     }
 
+    /** Returns the value of a type that a lambda has captured. The compiler chooses the name of that field. */
+    public static @Nullable Object captured(ForeignType type, Object lambda) throws ReflectiveOperationException {
+        for (Field field : lambda.getClass().getDeclaredFields()) {
+            if (type.above(field.getType()).isPresent()) {
+                try {
+                    type.open(field);
+                } catch (InaccessibleObjectException | SecurityException denied) {
+                    break;
+                }
+                return field.get(lambda);
+            }
+        }
+        throw new ReflectiveOperationException(lambda.getClass().getName() + " does not show its " + type);
+    }
+
     public ForeignType type() {
         return type;
     }

@@ -55,7 +55,9 @@ final class IdempotentExchange {
     Mono<Response> run(Intake.Ticket ticket) {
         // Stopping the handler cancels the guard's call, which interrupts any running statement.
         Mono<String> stored = Mono.firstWithSignal(
-                        stopped.asMono(), setup.once().serve(attempt.operation(), this::work))
+                        stopped.asMono(),
+                        RequestTransaction.advanceLease(setup.guard())
+                                .then(setup.once().serve(attempt.operation(), this::work)))
                 .singleOptional()
                 .onErrorResume(failure -> finish(failure).then(Mono.error(failure)))
                 .delayUntil(result -> finish(null))

@@ -2,6 +2,7 @@ package io.reactivelock.spring.idempotency;
 
 import io.r2dbc.spi.Connection;
 import io.r2dbc.spi.Wrapped;
+import io.reactivelock.spring.internal.pools.R2dbcLeases;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.Map;
@@ -11,6 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.springframework.r2dbc.connection.ConnectionHolder;
 import org.springframework.transaction.IllegalTransactionStateException;
+import reactor.core.publisher.Mono;
 
 /**
  * The {@link ConnectionHolder} of an idempotent request.
@@ -19,7 +21,7 @@ import org.springframework.transaction.IllegalTransactionStateException;
  * cancellation would otherwise commit without its idempotency key: on a new connection, or on this one after it has
  * returned to the pool.
  */
-final class RequestConnection extends ConnectionHolder {
+final class RequestConnection extends ConnectionHolder implements R2dbcLeases.GuardedHolder {
     private static final Set<String> TRANSACTION_CONTROL_METHODS =
             Set.of("beginTransaction", "commitTransaction", "rollbackTransaction", "setAutoCommit", "close");
 
@@ -29,13 +31,19 @@ final class RequestConnection extends ConnectionHolder {
     private final ParticipatingTransactions participants;
     private final AtomicInteger expectedJoins = new AtomicInteger();
     private final Runnable onUntrackedJoin;
+    private final Mono<Void> prepareCheck;
     private volatile boolean isRollbackOnly;
     private volatile boolean hasEnded;
 
     /** @param onUntrackedJoin runs when a manager joins without {@link #expectJoin} */
-    RequestConnection(Connection delegate, ParticipatingTransactions participants, Runnable onUntrackedJoin) {
+    RequestConnection(
+            Connection delegate,
+            ParticipatingTransactions participants,
+            Runnable onUntrackedJoin,
+            Mono<Void> prepareCheck) {
         super(delegate, true);
         this.onUntrackedJoin = onUntrackedJoin;
+        this.prepareCheck = prepareCheck;
         this.delegate = delegate;
         this.participants = participants;
         this.guarded = (Connection) Proxy.newProxyInstance(
@@ -47,6 +55,14 @@ final class RequestConnection extends ConnectionHolder {
     @Override
     public Connection getConnection() {
         return guarded;
+    }
+
+    /** A restart of the transaction would undo the check, as it would a savepoint. */
+    @Override
+    public Mono<Connection> beforeCheck() {
+        return Mono.fromRunnable(participants::trackSavepoint)
+                .then(prepareCheck)
+                .thenReturn(delegate);
     }
 
     void expectJoin() {

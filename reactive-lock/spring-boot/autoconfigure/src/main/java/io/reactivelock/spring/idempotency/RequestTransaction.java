@@ -11,6 +11,7 @@ import io.r2dbc.spi.Result;
 import io.reactivelock.Lease;
 import io.reactivelock.fencing.FencingGuardException;
 import io.reactivelock.fencing.internal.call.Isolation;
+import io.reactivelock.fencing.internal.locking.LockFence;
 import io.reactivelock.fencing.internal.once.RestartableTransaction;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.internal.R2dbcPool;
@@ -18,6 +19,7 @@ import io.reactivelock.idempotency.internal.Problem;
 import io.reactivelock.shared.internal.tokens.KnownTokens;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
@@ -40,6 +42,7 @@ import reactor.core.publisher.Mono;
 import reactor.util.Logger;
 import reactor.util.Loggers;
 import reactor.util.context.Context;
+import reactor.util.context.ContextView;
 
 /**
  * Spring's view of the transaction that the guard has opened for a request.
@@ -51,7 +54,6 @@ import reactor.util.context.Context;
 final class RequestTransaction {
     private static final Logger LOG = Loggers.getLogger(RequestTransaction.class);
 
-    /** {@code ReactiveTransactionAwareLockClient} matches this name to choose the advice in its error. */
     private static final String NAME = "idempotent request";
 
     private static final Set<Integer> NON_PARTICIPATING = Set.of(
@@ -77,6 +79,8 @@ final class RequestTransaction {
     /** Whether the database may have deferred constraints. */
     private volatile boolean mayHaveDeferredConstraints;
 
+    private volatile boolean hasCheckId;
+
     /** Whether the callbacks before the commit have run. */
     private volatile boolean isPrepared;
 
@@ -98,7 +102,7 @@ final class RequestTransaction {
                 level -> restart(transaction, level), transaction.levelOfSession(), stop, transaction::kindOf);
         this.mayHaveDeferredConstraints = !isMySql;
         this.holder = new RequestConnection(
-                connection, participants, () -> setup.onUntrackedJoin().accept(path));
+                connection, participants, () -> setup.onUntrackedJoin().accept(path), prepareCheck());
         resources.bindResource(pool, holder);
         resources.setActualTransactionActive(true);
         resources.setCurrentTransactionName(NAME);
@@ -150,18 +154,33 @@ final class RequestTransaction {
                 .then(checkLease());
     }
 
-    /**
-     * Checks the token if an earlier filter has taken a fenced lock, because no pool checks this connection.
-     * On MySQL, it first sets the
-     * variable that the triggers of enforced tables read.
-     */
+    /** Checks the token if an earlier filter has taken a fenced lock, because no pool checks this connection. */
     Mono<Void> checkLease() {
-        return Mono.deferContextual(current -> Lease.current(current)
-                        .filter(lease -> KnownTokens.isFenced(lease.token()))
-                        .isEmpty()
-                ? Mono.empty()
-                : (isMySql ? run("SET @fencing_guard_check = UUID_SHORT()") : Mono.<Void>empty())
-                        .then(guard.check(connection)));
+        return Mono.deferContextual(current -> {
+            hasCheckId = false;
+            return fencedLease(current).isEmpty()
+                    ? Mono.empty()
+                    : prepareCheck().then(guard.check(connection));
+        });
+    }
+
+    /** Advances the fence of such a lock, if its client has left that to the first checkout. It precedes the begin. */
+    static Mono<Void> advanceLease(R2dbcFencingGuard guard) {
+        LockFence fence = LockFence.of(guard);
+        return Mono.deferContextual(current -> Mono.justOrEmpty(fencedLease(current))
+                .filter(fence::needsAdvance)
+                .flatMap(lease -> fence.advance(List.of(lease))));
+    }
+
+    private static Optional<Lease> fencedLease(ContextView context) {
+        return Lease.current(context).filter(lease -> KnownTokens.isFenced(lease.token()));
+    }
+
+    /** Sets the variable that the triggers of enforced tables read on MySQL. A new value would undo earlier checks. */
+    private Mono<Void> prepareCheck() {
+        return Mono.defer(() -> isMySql && !hasCheckId
+                ? run("SET @fencing_guard_check = UUID_SHORT()").doOnSuccess(_ -> hasCheckId = true)
+                : Mono.empty());
     }
 
     /** Makes each participating transaction behave as it would outside an idempotent request, where possible. */

@@ -227,14 +227,20 @@ interface TransactionContract {
     }
 
     @Test
-    @DisplayName("a lock inside the handler fails with the remedy; a lock in a filter covers a fenced write")
-    default void refusesALockInTheHandlerButAcceptsOneInAFilter() {
+    @DisplayName("A23: a lock in the handler lasts until the commit, and one in a filter covers a fenced write")
+    default void acceptsALockInTheHandlerOrInAFilter() {
         Order order = till().order();
         LockClient locks = till().context.getBean(LockClient.class);
         LockRequest request = LockRequest.of(order.id);
-        order.handle(exchange -> locks.withLock(request, lease -> Mono.just("locked"))
-                .onErrorResume(refusal -> Mono.just(refusal.getMessage())));
-        assertThat(order.send().body()).contains("idempotent request", "TransactionLock", "WebFilter");
+        order.handle(exchange -> locks.withLock(request, lease -> order.write("row"))
+                .then(locks.tryAcquire(request).map(free -> "free").defaultIfEmpty("held")));
+        assertThat(order.send().body()).isEqualTo("held");
+        assertThat(order.rows()).containsExactly("row");
+
+        Order plain = till().order();
+        Till.AROUND.put(plain.path, rest -> locks.withLock(LockRequest.of(plain.id), lease -> rest));
+        plain.handle(exchange -> plain.write("row").thenReturn("paid"));
+        assertThat(plain.send().body()).isEqualTo("paid");
 
         Order fenced = till().order();
         Till.AROUND.put(fenced.path, rest -> guard().withLock(locks, request, lease -> rest));

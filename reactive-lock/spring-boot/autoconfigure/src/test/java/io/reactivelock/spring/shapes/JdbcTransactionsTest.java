@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.reactivelock.LockRequest;
-import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.HeldLock;
 import io.reactivelock.spring.shapes.JdbcShop.Sales;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
@@ -22,6 +22,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import javax.sql.DataSource;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -29,7 +30,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.support.TransactionSynchronization;
 import org.springframework.transaction.support.TransactionSynchronizationManager;
 
@@ -64,19 +64,85 @@ class JdbcTransactionsTest {
         assertThatThrownBy(() -> sales.inTransaction(() -> {
                     shop.sale("plain", sku).run();
                     sales.apart(sku, shop.sale("strict", sku));
-                    sales.transactional(sku, () -> {});
+                    assertThat(HeldLock.current()).isEmpty();
+                    throw new ArithmeticException();
                 }))
-                .isInstanceOf(IllegalTransactionStateException.class)
-                .hasMessageContaining("REQUIRES_NEW");
+                .isInstanceOf(ArithmeticException.class);
 
         assertThat(List.of(site.sold("plain", sku), site.sold("strict", sku))).containsExactly(0L, 1L);
     }
 
     @Test
-    void checksNestedLocksAgainstTheMethodsOwnTransaction() {
-        assertThatThrownBy(() ->
-                        sales.inTransaction(() -> sales.apart(Site.newSku(), () -> sales.locked("other", () -> {}))))
-                .isInstanceOf(IllegalTransactionStateException.class);
+    void theMethodsOwnTransactionKeepsANestedLock() { // A23
+        sales.inTransaction(() -> {
+            sales.apart(Site.newSku(), () -> {
+                sales.locked("other", () -> {});
+                assertThat(HeldLock.current("item:other")).isPresent();
+            });
+            assertThat(HeldLock.current()).isEmpty();
+        });
+    }
+
+    @Test
+    void aCallThatSuspendsTheTransactionWithItsLockFailsAtOnce() { // A23
+        String sku = Site.newSku();
+
+        assertThatThrownBy(() -> sales.inTransaction(() -> {
+                    sales.locked(sku, () -> {});
+                    sales.apart(sku, () -> {});
+                }))
+                .hasMessageContaining("would wait for itself");
+    }
+
+    @Test
+    void aTaskAfterTheLockedCallMayOutliveTheTransaction() {
+        String sku = Site.newSku();
+        List<Runnable> tasks = new ArrayList<>();
+
+        sales.inTransaction(() -> {
+            sales.locked(sku, () -> {});
+            tasks.add(HeldLock.carrying(shop.sale("plain", sku)));
+        });
+        await(threads.submit(tasks.getFirst()));
+
+        assertThat(site.sold("plain", sku)).isOne();
+    }
+
+    @Test
+    void rejectsALockInATransactionOnAReplica() { // E24
+        Site copy = Site.create().withGuard();
+        copy.execute("ALTER DATABASE " + copy.name() + " SET default_transaction_read_only = on");
+        try (JdbcShop reader = new JdbcShop()) {
+            reader.start(beans -> {
+                JdbcShop.primary(beans, () -> reader.pool(site));
+                beans.registerBean("second", DataSource.class, () -> reader.pool(copy));
+            });
+
+            assertThatThrownBy(() ->
+                            reader.sales().inTransaction(() -> reader.sales().locked("a", () -> {})))
+                    .hasMessageContaining("reads from a replica");
+            reader.sales().locked("a", () -> {});
+        }
+    }
+
+    @Test
+    void joinsATransactionOnARoutersTarget() { // E25
+        Site tenant = Site.shared("tenant");
+        String sku = Site.newSku();
+        try (JdbcShop routed = new JdbcShop()) {
+            routed.start(
+                    new JdbcShop.Router(JdbcShop.TENANT::get, routed.pool(site), Map.of("b", routed.pool(tenant))));
+
+            JdbcShop.asTenant(
+                    "b",
+                    () -> routed.sales().inTransaction(() -> {
+                        routed.sale("plain", sku).run();
+                        routed.sales().locked(sku, routed.sale("strict", sku));
+                    }));
+        }
+
+        assertThat(List.of(tenant.sold("plain", sku), tenant.sold("strict", sku)))
+                .containsOnly(1L);
     }
 
     @Test
@@ -88,11 +154,11 @@ class JdbcTransactionsTest {
             storedAtReturn.add(site.sold("strict", sku));
         };
 
-        sales.inTransaction(() ->
-                TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
+        sales.inTransaction(
+                () -> TransactionSynchronizationManager.registerSynchronization(new TransactionSynchronization() {
                     @Override
                     public void beforeCommit(boolean readOnly) {
-                        assertThatThrownBy(sale::run).isInstanceOf(IllegalTransactionStateException.class);
+                        sale.run();
                     }
 
                     @Override
@@ -106,19 +172,7 @@ class JdbcTransactionsTest {
                     }
                 }));
 
-        assertThat(storedAtReturn).containsExactly(1L, 2L);
-    }
-
-    @Test
-    void aWaiterThatKeepsAConnectionExplainsItsTimeout() {
-        String sku = Site.newSku();
-
-        sales.locked(
-                sku,
-                () -> assertThatThrownBy(
-                                () -> await(threads.submit(() -> sales.inTransaction(() -> sales.impatient(sku)))))
-                        .hasRootCauseInstanceOf(LockTimeoutException.class)
-                        .hasMessageContaining("wait for a lock inside a transaction", "enlarge the pool"));
+        assertThat(storedAtReturn).containsExactly(0L, 2L, 3L);
     }
 
     @Test

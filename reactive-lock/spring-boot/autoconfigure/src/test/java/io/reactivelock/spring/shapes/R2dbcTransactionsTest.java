@@ -4,13 +4,20 @@ import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.reactivelock.LockTimeoutException;
+import io.r2dbc.pool.ConnectionPool;
+import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.shapes.R2dbcShop.Sales;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,7 +26,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.springframework.transaction.IllegalTransactionStateException;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Schedulers;
@@ -54,29 +60,83 @@ class R2dbcTransactionsTest {
 
         assertThatThrownBy(() -> await(sales.inTransaction(shop.sale("plain", sku)
                         .then(sales.apart(sku, shop.sale("strict", sku)))
-                        .then(sales.transactional(sku, Mono.empty())))))
-                .isInstanceOf(IllegalTransactionStateException.class)
-                .hasMessageContaining("REQUIRES_NEW");
+                        .then(Mono.error(ArithmeticException::new)))))
+                .isInstanceOf(ArithmeticException.class);
 
         assertThat(List.of(site.sold("plain", sku), site.sold("strict", sku))).containsExactly(0L, 1L);
     }
 
     @Test
-    void checksNestedLocksAgainstTheMethodsOwnTransaction() {
-        assertThatThrownBy(() ->
-                        await(sales.inTransaction(sales.apart(Site.newSku(), sales.locked("other", Mono.empty())))))
-                .isInstanceOf(IllegalTransactionStateException.class);
+    void theMethodsOwnTransactionKeepsANestedLock() { // A23
+        String sku = Site.newSku();
+        List<Boolean> wasFree = new CopyOnWriteArrayList<>();
+        Mono<Void> ask = sales.ifFree(sku)
+                .hasElement()
+                .doOnNext(wasFree::add)
+                .contextWrite(_ -> Context.empty())
+                .then();
+
+        await(sales.inTransaction(
+                sales.apart(Site.newSku(), sales.locked(sku, Mono.empty()).then(ask))
+                        .then(ask)));
+
+        assertThat(wasFree).containsExactly(false, true);
     }
 
     @Test
-    void aWaiterThatKeepsAConnectionExplainsItsTimeout() {
+    void acquiresAgainInsideATransactionIfTheFenceIsHigher() { // D4
         String sku = Site.newSku();
-        Mono<Void> unrelated =
-                sales.inTransaction(sales.impatient(sku).then()).contextWrite(ofHolder -> Context.empty());
+        await(JdbcFencingGuard.create(site.driver())
+                .advance("item:" + sku, new FencingToken(1L << 53, new Holder(1, 1))));
 
-        assertThatThrownBy(() -> await(sales.locked(sku, unrelated)))
-                .isInstanceOf(LockTimeoutException.class)
-                .hasMessageContaining("wait for a lock inside a transaction", "enlarge the pool");
+        await(sales.inTransaction(shop.sale("plain", sku).then(sales.locked(sku, shop.sale("strict", sku)))));
+
+        assertThat(site.sold("strict", sku)).isOne();
+    }
+
+    /** The ways in which a transaction's connection can differ from that of the primary r2dbc-pool. */
+    enum Source {
+        NO_POOL,
+        SECOND_POOL,
+        ROUTER,
+        POOL_WITH_A_HOOK
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void joinsATransactionOnAnySource(Source source) { // E25
+        Site tenant = Site.shared("tenant");
+        String sku = Site.newSku();
+        AtomicInteger checkouts = new AtomicInteger();
+        try (R2dbcShop other = new R2dbcShop()) {
+            switch (source) {
+                case NO_POOL -> other.start(R2dbcShop.driver(tenant), "reactive-lock.store=memory");
+                case ROUTER -> other.start(new R2dbcShop.Router(other.pool(site), Map.of("b", other.pool(tenant))));
+                case SECOND_POOL ->
+                    other.start(beans -> {
+                        R2dbcShop.primary(beans, () -> other.pool(site));
+                        beans.registerBean("second", ConnectionFactory.class, () -> other.pool(tenant));
+                    });
+                case POOL_WITH_A_HOOK ->
+                    other.start(
+                            new ConnectionPool(ConnectionPoolConfiguration.builder(R2dbcShop.driver(tenant))
+                                    .initialSize(0)
+                                    .postAllocate(_ -> Mono.fromRunnable(checkouts::incrementAndGet))
+                                    .build()),
+                            "reactive-lock.store=memory");
+            }
+            Mono<Void> order = other.sale("plain", sku).doOnSuccess(_ -> checkouts.set(0));
+
+            await(R2dbcShop.asTenant(
+                    "b",
+                    other.sales().inTransaction(order.then(other.sales().locked(sku, other.sale("strict", sku))))));
+        }
+
+        assertThat(List.of(tenant.sold("plain", sku), tenant.sold("strict", sku)))
+                .containsOnly(1L);
+        assertThat(checkouts.get() > 0)
+                .as("the advance has passed the hook")
+                .isEqualTo(source == Source.POOL_WITH_A_HOOK);
     }
 
     @Test

@@ -1,7 +1,6 @@
 package io.reactivelock.spring.shapes;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
 import io.reactivelock.spring.shapes.JdbcShop.Sales;
@@ -19,7 +18,6 @@ import org.springframework.test.annotation.DirtiesContext;
 import org.springframework.test.context.TestPropertySource;
 import org.springframework.test.context.junit.jupiter.SpringJUnitConfig;
 import org.springframework.test.context.transaction.TestTransaction;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.Transactional;
 
 /** A test that Spring rolls back calls locked methods, on a real fence and a pool of one connection. */
@@ -68,8 +66,15 @@ class RollbackTest {
     }
 
     @Test
-    void stillShowsALockInsideTheApplicationsOwnTransaction(@Autowired Sales sales) {
-        assertThatThrownBy(() -> sales.inTransaction(() -> sales.locked(SKU, () -> {})))
-                .isInstanceOf(IllegalTransactionStateException.class);
+    void locksInsideTheApplicationsOwnTransaction(@Autowired Sales sales, @Autowired DataSource source) {
+        JdbcTemplate sql = new JdbcTemplate(source);
+
+        sales.inTransaction(() -> {
+            sql.update(Site.sale("plain", SKU));
+            sales.locked(SKU, () -> sql.update(Site.sale("strict", SKU)));
+        });
+
+        assertThat(sql.queryForObject("SELECT sold FROM strict WHERE sku = ?", Long.class, SKU))
+                .isOne();
     }
 }

@@ -17,7 +17,6 @@ import javax.sql.DataSource;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.jdbc.core.JdbcTemplate;
 import org.springframework.jdbc.support.JdbcTransactionManager;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.Transactional;
 
 /** An application with {@code JdbcTemplate}. */
@@ -98,11 +97,6 @@ class SpringBlockingSubject implements Subject {
         } else {
             service.oneOf(name, write.limit(), work);
         }
-    }
-
-    @Override
-    public Class<? extends RuntimeException> lockInTransactionError() {
-        return IllegalTransactionStateException.class;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.reactivelock.generated.conformance;
 
 import io.reactivelock.conformance.EntryPoint;
 import io.reactivelock.conformance.Environment;
+import io.reactivelock.conformance.JoiningScenarios;
 import io.reactivelock.conformance.On;
 import io.reactivelock.conformance.Server;
 import io.reactivelock.conformance.Subject;
@@ -16,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 class SpringConformanceTest {
     @ParameterizedClass
     @EnumSource(names = {"SPRING_REACTIVE", "SPRING_BLOCKING"})
-    abstract static class Runner extends WriteContract {
+    abstract static class Runner extends WriteContract implements JoiningScenarios {
         @Override
         protected Subject open(Environment environment) {
             return entryPoint() == EntryPoint.SPRING_REACTIVE

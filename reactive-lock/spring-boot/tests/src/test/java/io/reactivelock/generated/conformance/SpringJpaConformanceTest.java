@@ -3,6 +3,7 @@ package io.reactivelock.generated.conformance;
 import io.reactivelock.conformance.EntityScenarios;
 import io.reactivelock.conformance.EntryPoint;
 import io.reactivelock.conformance.Environment;
+import io.reactivelock.conformance.JoiningScenarios;
 import io.reactivelock.conformance.On;
 import io.reactivelock.conformance.Server;
 import io.reactivelock.conformance.Subject;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 class SpringJpaConformanceTest {
-    abstract static class Runner extends WriteContract implements EntityScenarios {
+    abstract static class Runner extends WriteContract implements EntityScenarios, JoiningScenarios {
         @Override
         protected EntryPoint entryPoint() {
             return EntryPoint.SPRING_JPA;

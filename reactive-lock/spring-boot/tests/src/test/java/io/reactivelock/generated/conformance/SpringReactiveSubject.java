@@ -14,7 +14,6 @@ import java.util.List;
 import org.springframework.context.support.GenericApplicationContext;
 import org.springframework.r2dbc.connection.R2dbcTransactionManager;
 import org.springframework.r2dbc.core.DatabaseClient;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.annotation.Transactional;
 import reactor.core.publisher.Mono;
 
@@ -65,11 +64,6 @@ final class SpringReactiveSubject implements Subject {
             case TRANSACTION -> service.transaction(work);
             case PLAIN -> work;
         };
-    }
-
-    @Override
-    public Class<? extends RuntimeException> lockInTransactionError() {
-        return IllegalTransactionStateException.class;
     }
 
     @Override

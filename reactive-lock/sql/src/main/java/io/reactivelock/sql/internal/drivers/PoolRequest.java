@@ -46,7 +46,7 @@ public final class PoolRequest extends Mono<Connection> {
 
     /** Wraps the publisher that a factory has returned. */
     public static Mono<Connection> of(ConnectionFactory factory, Publisher<? extends Connection> request) {
-        return new PoolRequest(request, factory instanceof Pool || R2dbcDrivers.isPoolObject(factory));
+        return new PoolRequest(request, factory instanceof Pool || R2dbcPools.isPool(factory));
     }
 
     @Override

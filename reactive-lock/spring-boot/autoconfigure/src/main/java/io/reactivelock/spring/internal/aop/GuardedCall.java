@@ -1,16 +1,12 @@
 package io.reactivelock.spring.internal.aop;
 
-import io.reactivelock.Lease;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.internal.locking.GuardedLocking;
 import io.reactivelock.fencing.internal.locking.LockFence;
-import io.reactivelock.spring.internal.OptionalClasses;
-import io.reactivelock.spring.internal.transaction.NestedCallFence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -30,9 +26,6 @@ record GuardedCall(
         boolean isMultiValue,
         UnaryOperator<LockRequest> limit,
         Predicate<Object> opensFor) {
-    private static final boolean HAS_R2DBC = OptionalClasses.has("io.reactivelock.fencing.r2dbc.R2dbcFencingGuard")
-            && OptionalClasses.has("org.springframework.r2dbc.connection.ConnectionHolder");
-
     /** Starts again if the guard's schema was gone, unless the method may have run. */
     Flux<Object> run(Supplier<Publisher<Object>> method) {
         return attempt(
@@ -55,11 +48,7 @@ record GuardedCall(
                 steps.add(step(steps.size(), guard));
                 opens = opens && guard.map(opensFor::test).orElse(true);
             }
-            Function<List<Lease>, Publisher<Object>> work =
-                    held -> HAS_R2DBC && held.stream().anyMatch(Lease::isReentry)
-                            ? checkNestedCalls(guards, held).thenMany(Flux.defer(method))
-                            : method.get();
-            return GuardedLocking.recovering(steps, opens, work, recovery);
+            return GuardedLocking.recovering(steps, opens, _ -> method.get(), recovery);
         });
     }
 
@@ -77,15 +66,5 @@ record GuardedCall(
                 (request, work) ->
                         locks.executor(index).withLock(locks.afterWaiting(index, request), isMultiValue, work),
                 guard.map(LockFence::of).orElse(null));
-    }
-
-    private static Mono<Void> checkNestedCalls(List<Optional<FencingGuard>> guards, List<Lease> held) {
-        Mono<Void> checks = Mono.empty();
-        for (int i = 0; i < held.size(); i++) {
-            if (held.get(i).isReentry() && guards.get(i).isPresent()) {
-                checks = checks.then(NestedCallFence.check(guards.get(i).get(), held.get(i)));
-            }
-        }
-        return checks;
     }
 }

@@ -37,7 +37,8 @@
  *   <li>That method reads the tokens from the subscriber's Context and borrows from the real pool.
  *       {@code CheckedConnections} wraps the result in a {@code FencedR2dbcConnection} for those tokens.
  *   <li>A subscriber without a fenced lease gets an unfenced connection. {@code UnlockedAcquisition} only keeps its
- *       cancellation from returning an open transaction to the pool.
+ *       cancellation from returning an open transaction to the pool. If its transaction takes a lock later,
+ *       {@code R2dbcLeases} makes that connection check it.
  * </ol>
  *
  * <p>In both cases, a lock holder waits for the pool for at most the guard's {@code silenceLimit}.

@@ -5,9 +5,15 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.shared.internal.tokens.KnownTurns;
+import io.reactivelock.spring.internal.UnfencedLockClient;
+import io.reactivelock.spring.internal.pools.R2dbcLeases;
+import java.util.Objects;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.reactivestreams.Publisher;
+import org.springframework.beans.factory.BeanFactory;
+import org.springframework.beans.factory.BeanFactoryAware;
 import org.springframework.beans.factory.config.BeanPostProcessor;
 import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.reactive.TransactionContext;
@@ -19,15 +25,19 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Rejects {@code withLock} and its variants inside a reactive transaction. The lock would be released before the
- * commit, so the next holder could read stale data.
+ * Fences the leases of {@code withLock} and its variants, and gives them to the transaction in which they are taken. A
+ * release before the commit would let the next holder read stale data.
  *
- * <p>Three cases are allowed: {@code acquire} and {@code tryAcquire}, whose lease can outlive the transaction; a nested
- * call for a lock that is already held; and a method that {@link ReactiveTransactionPolicy} allows.
+ * <p>The transaction does not keep three kinds of lock: those of {@code acquire} and {@code tryAcquire}, which their
+ * caller releases; one that an outer call already holds; and those of a method that suspends that transaction.
  */
 final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
-    ReactiveTransactionAwareLockClient(LockClient locks) {
+    /** Null if the application has no R2DBC pools that the starter fences. */
+    private final @Nullable R2dbcLeases pools;
+
+    ReactiveTransactionAwareLockClient(LockClient locks, @Nullable R2dbcLeases pools) {
         super(locks);
+        this.pools = pools;
     }
 
     @Override
@@ -42,40 +52,74 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
 
     @Override
     public <T> Mono<T> withLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        return applyPolicy(request, false, locks().withLock(request, work));
+        return one(request, false, work, locks()::withLock);
     }
 
     @Override
     public <T> Mono<T> tryWithLock(LockRequest request, Function<? super Lease, ? extends Mono<? extends T>> work) {
-        return applyPolicy(request, true, locks().tryWithLock(request, work));
+        return one(request, true, work, locks()::tryWithLock);
     }
 
     @Override
     public <T> Flux<T> withLockMany(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        return applyPolicy(request, false, locks().withLockMany(request, work));
+        return many(request, false, work, locks()::withLockMany);
     }
 
     @Override
     public <T> Flux<T> tryWithLockMany(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
-        return applyPolicy(request, true, locks().tryWithLockMany(request, work));
+        return many(request, true, work, locks()::tryWithLockMany);
     }
 
-    private <T> Mono<T> applyPolicy(LockRequest request, boolean isSingleTry, Mono<T> call) {
+    private <T> Mono<T> one(
+            LockRequest request,
+            boolean isSingleTry,
+            Function<? super Lease, ? extends Mono<? extends T>> work,
+            BiFunction<LockRequest, Function<Lease, Mono<? extends T>>, Mono<T>> call) {
+        Objects.requireNonNull(request, "request");
+        Objects.requireNonNull(work, "work");
         return Mono.deferContextual(context -> {
+                    Function<Lease, Mono<? extends T>> fenced = fenced(context, work);
                     Mono<Lease> bound = transactionLease(context, request, isSingleTry);
-                    return bound == null ? call : bound.flatMap(lease -> call.contextWrite(lease::putInto));
+                    return bound == null
+                            ? call.apply(request, fenced)
+                            : bound.flatMap(lease ->
+                                    call.apply(request.reentrant(), fenced).contextWrite(lease::putInto));
                 })
                 .contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
     }
 
-    private <T> Flux<T> applyPolicy(LockRequest request, boolean isSingleTry, Flux<T> call) {
+    private <T> Flux<T> many(
+            LockRequest request,
+            boolean isSingleTry,
+            Function<? super Lease, ? extends Publisher<? extends T>> work,
+            BiFunction<LockRequest, Function<Lease, Publisher<? extends T>>, Flux<T>> call) {
+        Objects.requireNonNull(request, "request");
+        Objects.requireNonNull(work, "work");
         return Flux.deferContextual(context -> {
+                    Function<Lease, Publisher<? extends T>> fenced = fenced(context, work);
                     Mono<Lease> bound = transactionLease(context, request, isSingleTry);
-                    return bound == null ? call : bound.flatMapMany(lease -> call.contextWrite(lease::putInto));
+                    return bound == null
+                            ? call.apply(request, fenced)
+                            : bound.flatMapMany(lease ->
+                                    call.apply(request.reentrant(), fenced).contextWrite(lease::putInto));
                 })
                 .contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
+    }
+
+    private @Nullable R2dbcLeases poolsFor(ContextView context) {
+        return UnfencedLockClient.isMarked(context) ? null : pools;
+    }
+
+    private <R> Function<Lease, R> fenced(ContextView context, Function<? super Lease, ? extends R> work) {
+        R2dbcLeases fencing = poolsFor(context);
+        return lease -> {
+            if (fencing != null) {
+                fencing.fence(lease);
+            }
+            return work.apply(lease);
+        };
     }
 
     /** Marks calls that share a {@code TransactionContext} as one caller, like blocking calls on one thread. */
@@ -84,28 +128,43 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         return transaction == null ? context : KnownTurns.inBranch(context, transaction);
     }
 
-    /**
-     * Returns the transaction-bound lease for a nested call, an error if locking is not allowed, or null if the call
-     * can proceed unchanged.
-     */
+    /** Returns the transaction's lease that the call re-enters, or null if the call can proceed unchanged. */
     private @Nullable Mono<Lease> transactionLease(ContextView context, LockRequest request, boolean isSingleTry) {
         TransactionContext transaction = ReactiveTransactionPolicy.current(context);
         if (transaction == null) {
             return null;
         }
-        Lease outer =
-                request.isReentrant() ? Lease.current(context, request.name()).orElse(null) : null;
-        if (outer != null && outer.isValid()) {
-            TransactionBoundLease lease =
+        boolean joins = transaction.isActualTransactionActive() && !ReactiveTransactionPolicy.isLockingAllowed(context);
+        R2dbcLeases fencing = joins ? poolsFor(context) : null;
+        Lease outer = Lease.current(context, request.name()).orElse(null);
+        Mono<Lease> lease;
+        if (outer != null && outer.isValid() && request.isReentrant()) {
+            TransactionBoundLease turn =
                     bindLease(new TransactionSynchronizationManager(transaction), transaction, outer);
-            return lease == null ? null : lease.acquire(locks(), request, isSingleTry);
-        }
-        if (!transaction.isActualTransactionActive() || ReactiveTransactionPolicy.isLockingAllowed(context)) {
+            if (turn == null) {
+                return null;
+            }
+            lease = turn.acquire(locks(), request, isSingleTry);
+        } else if (!joins) {
             return null;
+        } else if (transaction.getSynchronizations() == null) {
+            return Mono.error(
+                    new IllegalTransactionStateException("lock '" + request.name() + "' is taken in a callback"
+                            + " of a transaction that has ended, so its writes would not commit; use REQUIRES_NEW on the locked"
+                            + " method"));
+        } else {
+            ReactiveKeeper keeper = ReactiveKeeper.of(transaction);
+            Function<LockRequest, Mono<Lease>> acquire = terms -> keeper.acquire(locks(), terms, isSingleTry);
+            Mono<Lease> take = fencing == null
+                    ? acquire.apply(request)
+                    : fencing.acquireAndAdvance(transaction, request, acquire, keeper::drop);
+            // A request that is not reentrant needs a grant of its own while another call is running under the lock.
+            lease = outer != null && outer.isValid() ? take : keeper.reuseOr(request, isSingleTry, take);
+            lease = outer == null || !request.isReentrant()
+                    ? lease
+                    : outer.failIfLost().then(lease);
         }
-        Mono<Lease> rejection =
-                Mono.error(lockInsideTransaction(request.name(), transaction.getCurrentTransactionName()));
-        return outer == null ? rejection : outer.failIfLost().then(rejection);
+        return fencing == null ? lease : lease.delayUntil(held -> fencing.join(transaction, held));
     }
 
     /** Synchronizes on the transaction's state, which concurrent nested calls share and Spring does not guard. */
@@ -134,22 +193,19 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         }
     }
 
-    /** Creates the exception. An idempotent request gets different advice, because a filter opens its transaction. */
-    static IllegalTransactionStateException lockInsideTransaction(String lock, @Nullable String transaction) {
-        String advice = "idempotent request".equals(transaction)
-                ? "lock in its transaction with TransactionLock or SELECT FOR UPDATE, or take the lock in a WebFilter"
-                : "take the lock first and open the transaction inside it, or use REQUIRES_NEW on the locked method";
-        return new IllegalTransactionStateException(
-                "lock '" + lock + "' would be released before the transaction around it" + " commits"
-                        + (transaction == null ? "" : " (" + transaction + ")") + "; " + advice);
-    }
-
     /** Decorates every {@link LockClient} bean. */
-    static final class PostProcessor implements BeanPostProcessor {
+    static final class PostProcessor implements BeanPostProcessor, BeanFactoryAware {
+        private @Nullable R2dbcLeases pools;
+
+        @Override
+        public void setBeanFactory(BeanFactory beans) {
+            pools = beans.containsBean("reactiveLockFencedConnectionFactories") ? new R2dbcLeases(beans) : null;
+        }
+
         @Override
         public Object postProcessAfterInitialization(Object bean, String beanName) {
             return bean instanceof LockClient locks && !(bean instanceof ReactiveTransactionAwareLockClient)
-                    ? new ReactiveTransactionAwareLockClient(locks)
+                    ? new ReactiveTransactionAwareLockClient(locks, pools)
                     : bean;
         }
     }

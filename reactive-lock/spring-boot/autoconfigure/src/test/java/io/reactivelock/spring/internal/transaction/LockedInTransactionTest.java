@@ -6,12 +6,12 @@ import static io.reactivelock.spring.locked.LockedContexts.withLocks;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.AdvanceLog;
-import io.reactivelock.spring.locked.LockedContexts.LockEvents;
 import java.util.List;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
@@ -20,7 +20,6 @@ import org.springframework.boot.test.context.FilteredClassLoader;
 import org.springframework.boot.test.context.runner.ApplicationContextRunner;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.Configuration;
-import org.springframework.transaction.IllegalTransactionStateException;
 import org.springframework.transaction.TransactionDefinition;
 import org.springframework.transaction.annotation.EnableTransactionManagement;
 import org.springframework.transaction.annotation.Transactional;
@@ -121,8 +120,8 @@ class LockedInTransactionTest {
     }
 
     @Test
-    @DisplayName("every withLock variant is rejected inside a transaction, before the lock is tried")
-    void rejectsEveryWithLockVariantInsideATransaction() {
+    @DisplayName("A23: a transaction keeps the lock of every withLock variant")
+    void keepsTheLockOfEveryWithLockVariant() {
         tills().run(context -> {
             LockClient locks = context.getBean(LockClient.class);
             FencingGuard guard = context.getBean(FencingGuard.class);
@@ -138,18 +137,36 @@ class LockedInTransactionTest {
                     () -> locks.withLockMany(REQUEST, lease -> leaseName()),
                     () -> locks.tryWithLockMany(REQUEST, lease -> leaseName()));
 
+            Mono<Boolean> isFree =
+                    locks.tryAcquire(REQUEST).flatMap(Lease::release).hasElement();
+
             for (Supplier<Flux<?>> form : forms) {
-                assertThatThrownBy(() ->
-                                transaction.transactional(Flux.defer(form::get)).blockFirst(PATIENCE))
-                        .isInstanceOf(IllegalTransactionStateException.class)
-                        .hasMessageStartingWith(
-                                "lock 'item:a' would be released before the transaction around it commits");
+                Flux<Object> twice = form.get().cast(Object.class).repeat(1).distinct();
+
+                assertThat(transaction
+                                .transactional(twice.concatWith(isFree))
+                                .collectList()
+                                .block(PATIENCE))
+                        .containsExactly("item:a", false);
+                assertThat(isFree.block(PATIENCE)).isTrue();
             }
-            assertThat(context.getBean(LockEvents.class).all).isEmpty();
-            for (Supplier<Flux<?>> form : forms) {
-                assertThat(form.get().blockFirst(PATIENCE)).isEqualTo("item:a");
-            }
-            assertThat(context.getBean(LockEvents.class).all).hasSize(forms.size());
+        });
+    }
+
+    @Test
+    @DisplayName("A23: a transaction keeps at most 100 locks, and cannot upgrade its permits")
+    void rejectsALockThatTheTransactionCannotKeep() {
+        tills().run(context -> {
+            LockClient locks = context.getBean(LockClient.class);
+            TransactionalOperator transaction = context.getBean(TransactionalOperator.class);
+            Flux<String> many = Flux.range(0, 101).map(String::valueOf).concatMap(context.getBean(Till.class)::locked);
+            Flux<String> upgrade = Flux.just(1, 2)
+                    .concatMap(count -> locks.withLock(LockRequest.of("room").permits(count, 2), _ -> leaseName()));
+
+            assertThatThrownBy(() -> transaction.transactional(many).blockLast(PATIENCE))
+                    .hasMessageContainingAll("'item:100'", "100 locks");
+            assertThatThrownBy(() -> transaction.transactional(upgrade).blockLast(PATIENCE))
+                    .hasMessageContaining("would wait for itself");
         });
     }
 
@@ -178,13 +195,11 @@ class LockedInTransactionTest {
     }
 
     @Test
-    @DisplayName("an aspect order that puts the lock inside the transaction is refused")
-    void rejectsAnAdviceOrderThatLocksInsideTheTransaction() {
+    @DisplayName("the lock may be inside or outside the transaction advice")
+    void acceptsEitherAdviceOrder() {
         tills().withPropertyValues("reactive-lock.aspect.order=1001")
-                .run(context -> assertThatThrownBy(
-                                () -> context.getBean(Till.class).both("a").block(PATIENCE))
-                        .isInstanceOf(IllegalTransactionStateException.class)
-                        .hasMessageContaining("Till.both"));
+                .run(context -> assertThat(context.getBean(Till.class).both("a").block(PATIENCE))
+                        .isTrue());
         tills().withPropertyValues("reactive-lock.aspect.order=999")
                 .run(context -> assertThat(context.getBean(Till.class).both("a").block(PATIENCE))
                         .isTrue());

@@ -1,0 +1,92 @@
+package io.reactivelock.spring.shapes;
+
+import static io.reactivelock.Waiting.PATIENCE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.r2dbc.spi.ConnectionFactory;
+import io.reactivelock.Lease;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.StaleTokenException;
+import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
+import io.reactivelock.spi.LockBackend;
+import io.reactivelock.testkit.InMemoryLockBackend;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.springframework.context.ConfigurableApplicationContext;
+import org.springframework.r2dbc.core.DatabaseClient;
+import reactor.core.publisher.Mono;
+import reactor.core.scheduler.Schedulers;
+
+/** An application on R2DBC that has no annotation and no guard, and only calls its {@code LockClient}. (E23) */
+@Tag("full")
+class InjectedClientTest {
+    private static final LockRequest ITEM = LockRequest.of("item");
+
+    @AutoClose
+    private final R2dbcShop pools = new R2dbcShop();
+
+    @AutoClose
+    private @Nullable ConfigurableApplicationContext context;
+
+    private final Site site = Site.create();
+    private LockClient locks;
+    private DatabaseClient sql;
+
+    private void start(Site database) {
+        context = Applications.start(
+                beans -> {
+                    R2dbcShop.primary(beans, () -> pools.pool(database));
+                    beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+                },
+                "spring.r2dbc.url=r2dbc:postgresql:");
+        locks = context.getBean(LockClient.class);
+        sql = DatabaseClient.create(context.getBean(ConnectionFactory.class));
+    }
+
+    private Mono<Void> sale() {
+        return sql.sql(Site.sale("plain", "a")).then();
+    }
+
+    private Mono<Void> overtakenSale(Lease lease) {
+        return sale().publishOn(Schedulers.boundedElastic())
+                .then(Mono.defer(() -> site.overtake(lease)))
+                .then(sale());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void createsTheSchemaAtTheFirstCheckoutAndRejectsAStaleWrite(boolean isShared) {
+        start(site);
+        LockRequest request = isShared ? ITEM.permits(1, 2) : ITEM;
+
+        locks.withLock(request, _ -> Mono.just("no database")).block(PATIENCE);
+        assertThat(site.hasGuard()).isFalse();
+        assertThatThrownBy(() -> locks.withLock(request, this::overtakenSale).block(PATIENCE))
+                .isInstanceOf(StaleTokenException.class);
+
+        assertThat(site.sold("plain", "a")).isOne();
+    }
+
+    @Test
+    void withoutDdlPrivilegesOnlyAWriteUnderAnExclusiveLockFails() {
+        site.execute(("CREATE USER %1$s PASSWORD 'secret'; REVOKE CREATE ON SCHEMA public FROM PUBLIC;"
+                        + " GRANT SELECT, INSERT, UPDATE ON plain TO %1$s")
+                .formatted(site.name()));
+        start(new Site(site.host(), site.port(), site.name(), site.name(), "secret", false));
+
+        locks.withLock(ITEM, _ -> sql.sql("SELECT * FROM plain").then()).block(PATIENCE);
+        locks.withLock(LockRequest.of("rate").permits(1, 2), _ -> sale()).block(PATIENCE);
+        locks.withLock(ITEM, _ -> sale().contextWrite(R2dbcFencingGuard::unchecked))
+                .block(PATIENCE);
+        assertThatThrownBy(() -> locks.withLock(ITEM, _ -> sale()).block(PATIENCE))
+                .hasStackTraceContaining("run fencing_guard.sql");
+
+        assertThat(site.sold("plain", "a")).isEqualTo(2);
+    }
+}
