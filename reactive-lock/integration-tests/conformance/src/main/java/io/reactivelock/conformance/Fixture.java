@@ -76,7 +76,7 @@ public final class Fixture implements AutoCloseable {
     }
 
     public Environment environment() {
-        return new Environment(bank.address.at(proxy.host(), proxy.port()), locks, PATIENT);
+        return new Environment(bank.address.at(proxy.host(), proxy.port(), pooler != null), locks, PATIENT);
     }
 
     /** Ends the subject's lease in the store, and waits until its client knows. */
