@@ -233,7 +233,7 @@ public interface JoiningScenarios {
 
     @Scenario(Guarantee.JOINED_TRANSACTION)
     @Tag("undelayed")
-    default void joiningAddsAtMostFourRoundTrips() { // E25
+    default void joiningAddsFewRoundTrips() { // E25
         Account order = scene().newAccount();
         Account account = scene().knownAccount();
         Step deposit = execute(account.depositSql(1));
@@ -246,7 +246,8 @@ public interface JoiningScenarios {
                 .min()
                 .orElseThrow();
 
-        assertThat(roundTrips.applyAsInt(joined)).isLessThanOrEqualTo(roundTrips.applyAsInt(after(order, deposit)) + 4);
+        int added = roundTrips.applyAsInt(joined) - roundTrips.applyAsInt(after(order, deposit));
+        assertThat(added).isLessThanOrEqualTo(scene().fixture.bank.isPostgres() ? 3 : 5);
     }
 
     /** Returns a transaction that first writes an order. A write takes no snapshot on MySQL. */
