@@ -75,26 +75,17 @@ public final class LoaderInspector {
 
     /** A method that returns an entity counts too, because its caller may load the entity and put it into the cache. */
     public boolean readsDatabase(Class<?> bean, Method loader) {
-        return mayUse(bean, loader, (_, _) -> true) || DatabaseTypes.returnsEntity(bean, loader);
+        return new Search(loader.getDeclaringClass(), (_, _) -> true, true).from(bean, loader)
+                || DatabaseTypes.returnsEntity(bean, loader);
     }
 
     /**
-     * Returns whether any method can make a certain use of a database, or runs code that the search cannot follow.
+     * Returns whether the search finds a call in any method. Code that it cannot follow does not count here.
      *
-     * @param counts tests a type of a database API with the signature that is called, or with an empty one for a field
+     * @param counts tests the signature that is called on a database API, or on a proxy that depends on a database
      */
-    public boolean mayUse(Class<?> bean, Method method, BiPredicate<Class<?>, String> counts) {
-        try {
-            return DatabaseTypes.isApi(bean)
-                    || Stream.of(method.getGenericParameterTypes()).anyMatch(LoaderInspector::isDeferred)
-                    || new Search(method.getDeclaringClass(), counts).from(bean, ClassFiles.signature(method));
-        } catch (NoSuchElementException
-                | UncheckedIOException
-                | IllegalArgumentException
-                | TypeNotPresentException
-                | LinkageError unreadable) {
-            return true;
-        }
+    public boolean findsCall(Class<?> bean, Method method, BiPredicate<Class<?>, String> counts) {
+        return new Search(method.getDeclaringClass(), counts, false).from(bean, method);
     }
 
     private static boolean isDeferred(Type type) {
@@ -120,17 +111,36 @@ public final class LoaderInspector {
     private final class Search {
         private final Class<?> home;
         private final BiPredicate<Class<?>, String> counts;
+
+        /** The verdict on code that the search cannot follow. */
+        private final boolean suspects;
+
         private final Set<List<?>> seenCalls = new HashSet<>();
         private final Set<Code> seenCode = new HashSet<>();
         private final Queue<Code> pending = new ArrayDeque<>();
         private final Map<Class<?>, Boolean> own = new HashMap<>();
 
-        Search(Class<?> home, BiPredicate<Class<?>, String> counts) {
+        Search(Class<?> home, BiPredicate<Class<?>, String> counts, boolean suspects) {
             this.home = home;
             this.counts = counts;
+            this.suspects = suspects;
         }
 
-        boolean from(Class<?> bean, String loader) {
+        boolean from(Class<?> bean, Method method) {
+            try {
+                boolean hasHiddenCode = DatabaseTypes.isApi(bean)
+                        || Stream.of(method.getGenericParameterTypes()).anyMatch(LoaderInspector::isDeferred);
+                return (suspects && hasHiddenCode) || from(bean, ClassFiles.signature(method));
+            } catch (NoSuchElementException
+                    | UncheckedIOException
+                    | IllegalArgumentException
+                    | TypeNotPresentException
+                    | LinkageError unreadable) {
+                return suspects;
+            }
+        }
+
+        private boolean from(Class<?> bean, String loader) {
             boolean isFound = hidesQuery(bean, loader);
             while (!isFound && !pending.isEmpty()) {
                 Code code = pending.remove();
@@ -155,11 +165,12 @@ public final class LoaderInspector {
                         supertypes(code.load(access.owner().asSymbol()))
                                 .filter(this::isOwn)
                                 .flatMap(type -> Stream.of(type.getDeclaredFields()))
-                                .anyMatch(field -> access.name().equalsString(field.getName()) && hidesCode(field));
+                                .anyMatch(field -> access.name().equalsString(field.getName())
+                                        && ((suspects && hidesCode(field)) || isQueryingFunction(field.getType())));
                     default -> false;
                 };
             } catch (TypeNotPresentException | LinkageError missing) {
-                return isOwn(code.owner()); // a library's optional dependency may be absent
+                return suspects && isOwn(code.owner()); // a library's optional dependency may be absent
             }
         }
 
@@ -168,8 +179,11 @@ public final class LoaderInspector {
                 return false;
             }
             boolean isApi = DatabaseTypes.isApi(type);
-            if (isApi || isIn(GENERAL, type)) {
-                return isApi && counts.test(type, method);
+            if (isApi && counts.test(type, method)) {
+                return true;
+            }
+            if (isApi ? !isOwn(type) : isIn(GENERAL, type)) {
+                return false;
             }
             boolean isFollowed = follow(type, method);
             if (type.isSealed()) {
@@ -180,31 +194,27 @@ public final class LoaderInspector {
             if (!targets.isEmpty()) {
                 return targets.stream().anyMatch(bean -> hidesQuery(bean, method));
             }
-            return !isFollowed
+            return suspects
+                    && !isFollowed
                     && ((isOwn(type) && Modifier.isAbstract(type.getModifiers()))
                             || supertypes(type)
                                     .flatMap(each -> Stream.of(each.getDeclaredFields()))
-                                    .anyMatch(this::holdsApi));
-        }
-
-        private boolean holdsApi(Field field) {
-            return DatabaseTypes.isApi(field.getType()) && counts.test(field.getType(), "");
+                                    .anyMatch(field -> DatabaseTypes.isApi(field.getType())));
         }
 
         /** A lambda has no class file. For a proxy or a library's bean, the bean's dependencies decide. */
         private boolean hidesQuery(Class<?> bean, String method) {
             return bean.isHidden()
-                    ? isOwn(bean) || beans.getOrDefault(bean, true)
-                    : !follow(bean, method) && beans.getOrDefault(bean, true);
+                    ? suspects && (isOwn(bean) || beans.getOrDefault(bean, true))
+                    : !follow(bean, method) && beans.getOrDefault(bean, suspects) && counts.test(bean, method);
         }
 
         /** The delegate of a decorator need not be a bean. */
         private boolean hidesCode(Field field) {
             return isDeferred(field.getGenericType())
-                    || holdsApi(field)
+                    || DatabaseTypes.isApi(field.getType())
                     || DEFERRED.matcher(Arrays.toString(field.getAnnotations())).find()
-                    || (field.getType().isInterface() && field.getType().isAssignableFrom(field.getDeclaringClass()))
-                    || isQueryingFunction(field.getType());
+                    || (field.getType().isInterface() && field.getType().isAssignableFrom(field.getDeclaringClass()));
         }
 
         /** A function that is passed as a value is called by code that the search does not read. */

@@ -14,6 +14,7 @@ import io.reactivex.rxjava3.core.Single;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import javax.sql.DataSource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.mockito.Mockito;
 import org.springframework.beans.factory.BeanFactory;
 import org.springframework.beans.factory.ObjectProvider;
+import org.springframework.context.ApplicationEventPublisher;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.context.annotation.Bean;
 import org.springframework.context.annotation.ComponentScan.Filter;
@@ -90,7 +92,15 @@ class ReachableStoresTest {
     @RedisHash
     record Order(@Id String id, @Version long version) {}
 
-    interface Stocks extends CrudRepository<Stock, String> {}
+    interface Stocks extends CrudRepository<Stock, String> {
+        default int total() {
+            return (int) count();
+        }
+
+        default void refill() {
+            save(new Stock("apple"));
+        }
+    }
 
     interface Orders extends CrudRepository<Order, String> {}
 
@@ -194,6 +204,67 @@ class ReachableStoresTest {
         @Locked(name = "cache", fenced = Locked.Fencing.FALSE)
         public Mono<Void> refresh() {
             return Mono.fromRunnable(warehouse::store);
+        }
+    }
+
+    /** Its locked methods run code that the search cannot follow, but call no store that is unfenced. */
+    static class Publishes {
+        private final ApplicationEventPublisher events;
+        private final Stocks stocks;
+        private final Mono<String> token = Mono.just("token");
+
+        Publishes(ApplicationEventPublisher events, Stocks stocks, DatabaseClient unused) {
+            this.events = events;
+            this.stocks = stocks;
+        }
+
+        @Locked("digest")
+        public void publish() {
+            stocks.findAll().forEach(events::publishEvent);
+        }
+
+        @Locked("digest")
+        public int call(Supplier<Priced> item) {
+            return item.get().price() + stocks.total();
+        }
+
+        @Locked("digest")
+        public Flowable<String> authorize() {
+            return Flowable.fromPublisher(token);
+        }
+    }
+
+    interface Priced {
+        int price();
+    }
+
+    static class WritesInADefaultMethod {
+        private final Stocks stocks;
+
+        WritesInADefaultMethod(Stocks stocks) {
+            this.stocks = stocks;
+        }
+
+        @Locked("item")
+        public void sell() {
+            stocks.refill();
+        }
+    }
+
+    /** A stale write to a cache loses no update, and the search cannot tell it from one that does. */
+    static class CachesInRedis {
+        private final Ledger ledger;
+        private final Warehouse cache;
+
+        CachesInRedis(Ledger ledger, Warehouse cache) {
+            this.ledger = ledger;
+            this.cache = cache;
+        }
+
+        @Locked("item")
+        public void sell() {
+            ledger.book();
+            cache.store();
         }
     }
 
@@ -331,6 +402,8 @@ class ReachableStoresTest {
     void acceptsTheCorrectProgramsThatResembleThem(String setting) {
         Consumer<GenericApplicationContext> services = register(
                 Careful.class,
+                Publishes.class,
+                CachesInRedis.class,
                 Versioned.class,
                 WithProvider.class,
                 WithLazyProxy.class,
@@ -339,6 +412,11 @@ class ReachableStoresTest {
         try (ConfigurableApplicationContext context = start(services, setting)) {
             assertThat(context.getBean(Careful.class).ping().blockingGet()).isEqualTo("pong");
         }
+    }
+
+    @Test
+    void rejectsAWriteInADefaultMethodOfTheRepository() {
+        assertFails(WritesInADefaultMethod.class, "it can write through the repository");
     }
 
     @Test

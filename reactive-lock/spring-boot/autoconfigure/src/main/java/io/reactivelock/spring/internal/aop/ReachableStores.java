@@ -1,5 +1,6 @@
 package io.reactivelock.spring.internal.aop;
 
+import io.reactivelock.shared.internal.bytecode.DatabaseTypes;
 import io.reactivelock.shared.internal.bytecode.LoaderInspector;
 import io.reactivelock.spring.internal.LockUse;
 import io.reactivelock.spring.internal.pools.BeanDefinitionInspector;
@@ -12,7 +13,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.BiPredicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.springframework.aop.framework.autoproxy.AutoProxyUtils;
@@ -25,13 +25,15 @@ import org.springframework.util.ClassUtils;
 import org.springframework.util.ReflectionUtils;
 
 /**
- * Finds the stores that a bean depends on, directly or not, and tells whether a method can use them. It follows declared
+ * Finds the stores that a bean depends on, directly or not, and tells whether a method calls them. It follows declared
  * types too, because Spring records no dependency for a provider or a lazy bean. Creates no beans. Not thread-safe.
  */
 final class ReachableStores {
     private static final Pattern DOCUMENT_STORE = Pattern.compile("org\\.springframework\\.data\\.(redis|mongodb)\\.");
-    private static final Pattern NO_SQL = Pattern.compile("\\b(redis|redisson|lettuce|mongodb|dynamodb|azure)\\.");
-    private static final Pattern READ = Pattern.compile("find|read|get|query|search|stream|count|exists");
+    private static final Pattern SQL_API = Pattern.compile("javax?\\.sql\\.|jakarta\\.persistence\\.|io\\.r2dbc\\."
+            + "|org\\.(springframework\\.(data\\.)?(jdbc|r2dbc)|hibernate|jooq|jdbi|mybatis|apache\\.ibatis)\\."
+            + "|org\\.jetbrains\\.exposed\\.|com\\.querydsl\\.(jpa|sql)\\.");
+    private static final Pattern WRITE = Pattern.compile("save|insert|update|delete|remove");
 
     private final ConfigurableListableBeanFactory beans;
     private final Set<String> ends;
@@ -123,49 +125,48 @@ final class ReachableStores {
     }
 
     private boolean isDocumentRepository(String bean) {
-        Class<?> factory =
-                types.containsKey(bean) ? beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + bean, false) : null;
-        return Stream.<Class<?>>iterate(factory, type -> type != null, Class::getSuperclass)
+        return factoryTypes(bean)
                 .map(Class::getName)
                 .anyMatch(name -> DOCUMENT_STORE.matcher(name).lookingAt() && name.endsWith("RepositoryFactoryBean"));
     }
 
-    /** Returns whether a method can use any of these pools. The SQL is not visible, so a read counts too. */
-    boolean mayUse(String bean, Method method, List<String> pools) {
-        List<Class<?>> repositories = from(bean).stream()
-                .filter(this::isDocumentRepository)
-                .<Class<?>>map(this::typeOf)
-                .toList();
-        return mayReach(
-                bean,
-                method,
-                pools,
-                (api, _) -> !repositories.contains(api)
-                        && !NO_SQL.matcher(api.getName()).find());
+    /** Returns the class of a bean's {@code FactoryBean}, if it has one, and its superclasses. */
+    private Stream<Class<?>> factoryTypes(String bean) {
+        Class<?> factory =
+                types.containsKey(bean) ? beans.getType(BeanFactory.FACTORY_BEAN_PREFIX + bean, false) : null;
+        return Stream.<Class<?>>iterate(factory, type -> type != null, Class::getSuperclass);
     }
 
-    /** Returns whether a method can call more than the finders of a repository. */
-    boolean mayWrite(String bean, Method method, String repository) {
-        Class<?> type = typeOf(repository);
-        return !Stream.of(type.getMethods()).map(Method::getName).allMatch(ReachableStores::isRead)
-                && mayReach(
-                        bean,
+    /** Returns whether a method calls a client of these pools. The SQL is not visible, so a read counts too. */
+    boolean uses(String bean, Method method, List<String> pools) {
+        Map<Class<?>, Boolean> clients = clientsOf(bean, pools);
+        return new LoaderInspector(clients, List.of(typeOf(bean)))
+                .findsCall(
+                        typeOf(bean),
                         method,
-                        List.of(repository),
-                        (api, called) -> api.isAssignableFrom(type) && !isRead(called));
+                        (api, _) -> clients.getOrDefault(
+                                api, SQL_API.matcher(api.getName()).lookingAt()));
     }
 
-    /** The signature is empty for the access to a field. */
-    private static boolean isRead(String signature) {
-        return signature.isEmpty() || READ.matcher(signature).lookingAt();
+    /** Returns whether a method calls one of a repository's methods that write. */
+    boolean writes(String bean, Method method, String repository) {
+        return new LoaderInspector(clientsOf(bean, List.of(repository)), List.of(typeOf(bean)))
+                .findsCall(
+                        typeOf(bean),
+                        method,
+                        (api, called) -> api.isAssignableFrom(typeOf(repository))
+                                && WRITE.matcher(called).lookingAt());
     }
 
-    private boolean mayReach(String bean, Method method, List<String> stores, BiPredicate<Class<?>, String> counts) {
-        Map<Class<?>, Boolean> users = new HashMap<>();
-        from(bean)
-                .forEach(each ->
-                        users.merge(typeOf(each), !Collections.disjoint(from(each), stores), Boolean::logicalOr));
-        return new LoaderInspector(users, List.of(typeOf(bean))).mayUse(typeOf(bean), method, counts);
+    /** Tells for each type that a bean reaches whether it is a template, repository or mapper of these stores. */
+    private Map<Class<?>, Boolean> clientsOf(String bean, List<String> stores) {
+        Map<Class<?>, Boolean> clients = new HashMap<>();
+        for (String each : from(bean)) {
+            boolean isApi =
+                    DatabaseTypes.isApi(typeOf(each)) || factoryTypes(each).anyMatch(DatabaseTypes::isApi);
+            clients.merge(typeOf(each), isApi && !Collections.disjoint(from(each), stores), Boolean::logicalOr);
+        }
+        return clients;
     }
 
     private boolean isOfStarter(String bean) {
