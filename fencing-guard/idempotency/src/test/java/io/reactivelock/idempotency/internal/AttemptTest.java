@@ -131,6 +131,18 @@ class AttemptTest {
         assertThat(replay.removed()).isEmpty();
     }
 
+    @ParameterizedTest
+    @DisplayName("R4: a retry may address another instance")
+    @ValueSource(strings = {"ip-10-0-1-%d.ec2.internal", "shop-%d.shop.svc", "shop-%d.shop.prod.svc.cluster.local"})
+    void replaysARetryToAnotherInstance(String host) {
+        String stored = stored(sentBy("ada", "order-1", "Host", host.formatted(1)));
+
+        assertThat(sentBy("ada", "order-1", "Host", host.formatted(2))
+                        .replay(stored)
+                        .status())
+                .isEqualTo(201);
+    }
+
     @Test
     @DisplayName("R4: another application gets 422, unless both have chosen their consumer")
     void separatesApplications() {

@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The key, the caller and the fingerprint of a request. An unfit request throws a {@link Problem}. */
 final class Requests {
+    /** The default caller. */
+    static final Function<RoutingContext, @Nullable String> SUBJECT = Requests::subject;
+
     private Requests() {}
 
     /** Returns the attempt of a request, or empty if the request has no key and needs none. */
@@ -30,11 +33,14 @@ final class Requests {
         return Keys.parse(options, request.headers().getAll(Keys.HEADER)).map(key -> {
             String target = request.query() == null ? request.path() : request.path() + "?" + request.query();
             String type = Objects.toString(request.getHeader("Content-Type"), "");
-            String host =
-                    request.authority() == null ? null : request.authority().host();
+            String name = caller.apply(context);
+            boolean namesTenant = name != null && caller != SUBJECT;
+            String host = namesTenant || request.authority() == null
+                    ? null
+                    : request.authority().host();
             return new Attempt(
                     options,
-                    caller.apply(context),
+                    name,
                     key,
                     new Attempt.Request(method, target, type, request.headers(), body::getBytes, host, null));
         });
@@ -56,7 +62,7 @@ final class Requests {
     }
 
     /** A user without a subject must not fall into the scope that all anonymous callers share. */
-    static @Nullable String subject(RoutingContext context) {
+    private static @Nullable String subject(RoutingContext context) {
         User user = context.user();
         if (user != null && user.subject() == null) {
             throw Problem.misuse(

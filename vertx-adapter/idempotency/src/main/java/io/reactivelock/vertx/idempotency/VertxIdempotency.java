@@ -119,7 +119,7 @@ public final class VertxIdempotency implements AutoCloseable {
      * @see #handler(Function, IdempotentWork)
      */
     public Handler<RoutingContext> handler(IdempotentWork work) {
-        return handler(Requests::subject, work);
+        return handler(Requests.SUBJECT, work);
     }
 
     /**

@@ -136,6 +136,11 @@ class HandlerTest extends ServedShop {
                 .map(user -> await(customer.send(POST, "/tenant", "", KEY, "k", "User", user))
                         .isReplayed())
                 .containsExactly(false, true);
+        await(customer.send(POST, "/user", "", KEY, "k", "User", "ann", "Host", "b.shop.example"))
+                .assertProblem(422, "another tenant");
+        assertThat(await(customer.send(POST, "/tenant", "", KEY, "k", "Host", "b.shop.example"))
+                        .isReplayed())
+                .isTrue();
         await(customer.send(POST, "/user", "", KEY, "k")).assertProblem(500, "no subject");
         await(customer.send(POST, "/user", "", KEY, "k", "User", "")).assertProblem(500, "must have a name");
         assertThat(payments()).isEqualTo(3);

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.net.http.HttpRequest;
 import java.security.Principal;
 import java.util.List;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
@@ -31,6 +32,8 @@ import org.springframework.security.core.userdetails.User;
 import org.springframework.security.web.server.SecurityWebFilterChain;
 import org.springframework.security.web.server.csrf.CookieServerCsrfTokenRepository;
 import org.springframework.security.web.server.csrf.ServerCsrfTokenRequestAttributeHandler;
+import org.springframework.test.web.reactive.server.StatusAssertions;
+import org.springframework.test.web.reactive.server.WebTestClient;
 import org.springframework.web.reactive.config.PathMatchConfigurer;
 import org.springframework.web.reactive.config.WebFluxConfigurer;
 import org.springframework.web.server.WebFilter;
@@ -126,6 +129,29 @@ class SecuredIdempotencyTest {
             assertThat(order.send(order.request().uri(URI.create(shouted)).header("Tenant", "a"))
                             .statusCode())
                     .isEqualTo(422);
+        }
+    }
+
+    @Test
+    @DisplayName("R4: a retry may change the host if a bean has named its caller")
+    void ignoresTheHostOfACustomCaller() {
+        try (RunningTill tenants = new RunningTill(Tenants.class, RunningTill.newSchema())) {
+            order.handle(_ -> Mono.just("sold"));
+            WebTestClient client =
+                    WebTestClient.bindToApplicationContext(tenants.context).build();
+            BiFunction<String, String[], StatusAssertions> send = (host, tenant) -> client.post()
+                    .uri("http://" + host + ".shop.example/listed/" + order.id)
+                    .header("Idempotency-Key", "order-1")
+                    .header("Tenant", tenant)
+                    .exchange()
+                    .expectStatus();
+
+            send.apply("one", new String[] {"a"}).is2xxSuccessful();
+            send.apply("two", new String[] {"a"}).is2xxSuccessful();
+            send.apply("one", new String[0]).is2xxSuccessful();
+            send.apply("two", new String[0]).isEqualTo(422);
+
+            assertThat(order.runs).hasValue(2);
         }
     }
 
