@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.springframework.beans.factory.ListableBeanFactory;
@@ -15,6 +16,7 @@ import org.springframework.web.reactive.function.server.RequestPredicate;
 import org.springframework.web.reactive.function.server.RouterFunction;
 import org.springframework.web.reactive.function.server.RouterFunctions;
 import org.springframework.web.reactive.function.server.ServerRequest;
+import org.springframework.web.reactive.function.server.support.RouterFunctionMapping;
 import org.springframework.web.reactive.handler.AbstractUrlHandlerMapping;
 import org.springframework.web.reactive.resource.ResourceWebHandler;
 import org.springframework.web.reactive.result.method.RequestMappingInfoHandlerMapping;
@@ -32,6 +34,7 @@ final class Routes {
 
     static List<String> withoutRoute(ListableBeanFactory beans, List<PathPattern> patterns) {
         List<String> routes = new ArrayList<>();
+        PathCollector collector = new PathCollector(routes, new ArrayDeque<>());
         for (HandlerMapping mapping : beans.getBeansOfType(HandlerMapping.class).values()) {
             if (mapping instanceof RequestMappingInfoHandlerMapping controllers) {
                 controllers.getHandlerMethods().keySet().stream()
@@ -41,13 +44,15 @@ final class Routes {
                 urls.getHandlerMap().entrySet().stream()
                         .filter(route -> !(route.getValue() instanceof ResourceWebHandler))
                         .forEach(route -> routes.add(route.getKey().getPatternString()));
+            } else if (mapping instanceof RouterFunctionMapping routers) {
+                Optional.ofNullable(routers.getRouterFunction()).ifPresent(router -> router.accept(collector));
             } else if (!KNOWN_MAPPING.matcher(mapping.getClass().getName()).lookingAt()) {
                 routes.add(ANY);
             }
         }
         for (RouterFunction<?> router :
                 beans.getBeansOfType(RouterFunction.class).values()) {
-            router.accept(new PathCollector(routes, new ArrayDeque<>()));
+            router.accept(collector);
         }
         return patterns.stream()
                 .map(PathPattern::getPatternString)

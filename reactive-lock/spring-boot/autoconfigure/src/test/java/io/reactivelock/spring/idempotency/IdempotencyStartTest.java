@@ -43,6 +43,7 @@ import org.springframework.web.reactive.HandlerMapping;
 import org.springframework.web.reactive.function.server.HandlerFunction;
 import org.springframework.web.reactive.function.server.RouterFunction;
 import org.springframework.web.reactive.function.server.ServerResponse;
+import org.springframework.web.reactive.function.server.support.RouterFunctionMapping;
 import org.springframework.web.reactive.handler.SimpleUrlHandlerMapping;
 import org.springframework.web.reactive.resource.ResourceWebHandler;
 import org.springframework.web.reactive.result.method.annotation.RequestMappingHandlerMapping;
@@ -205,6 +206,7 @@ class IdempotencyStartTest {
         return Stream.of(
                 nest(path("/api"), route(POST("/orders"), OK)),
                 route(accept(APPLICATION_JSON).and(request -> request.path().endsWith("orders")), OK),
+                new RouterFunctionMapping(route(POST("/api/orders"), OK)),
                 opaque,
                 gateway,
                 new SimpleUrlHandlerMapping(Map.of("/api/*", OK)));
