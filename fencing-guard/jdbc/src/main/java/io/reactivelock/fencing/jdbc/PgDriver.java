@@ -6,6 +6,8 @@ import io.reactivelock.fencing.jdbc.JdbcCalls.Invocation;
 import java.sql.Connection;
 import java.sql.SQLException;
 import java.sql.SQLWarning;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.core.BaseConnection;
 import org.postgresql.core.TransactionState;
@@ -19,10 +21,29 @@ import org.postgresql.util.ServerErrorMessage;
  * an application on MySQL does not need that driver.
  */
 final class PgDriver {
+    /** Matches JDBC's escape syntax for a call, and captures the placeholder of its result. */
+    private static final Pattern CALL_ESCAPE = Pattern.compile("(?i)\\s*+\\{\\s*+(\\?\\s*+=\\s*+)?call\\b");
+
     private final BaseConnection connection;
 
     PgDriver(Connection connection) throws SQLException {
         this.connection = connection.unwrap(BaseConnection.class);
+    }
+
+    /** Returns whether the driver turns JDBC's escape syntax into {@code CALL}. By default, it selects a function. */
+    static boolean escapesToProcedure(Connection connection, String sql) throws SQLException {
+        Matcher call = CALL_ESCAPE.matcher(sql);
+        if (!call.lookingAt() || !connection.isWrapperFor(BaseConnection.class)) {
+            return false;
+        }
+        return switch (connection
+                .unwrap(BaseConnection.class)
+                .getQueryExecutor()
+                .getEscapeSyntaxCallMode()) {
+            case SELECT -> false;
+            case CALL_IF_NO_RETURN -> call.group(1) == null;
+            case CALL -> true;
+        };
     }
 
     /** Returns whether a transaction is open or has failed. It sends nothing, but waits for a running statement. */

@@ -2,6 +2,7 @@ package io.reactivelock.spring.shapes;
 
 import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.zaxxer.hikari.HikariDataSource;
@@ -17,7 +18,9 @@ import io.reactivelock.spring.shapes.UnfencedMethodsTest.Reactive;
 import io.reactivelock.testkit.InMemoryLockBackend;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
+import java.sql.CallableStatement;
 import java.sql.Connection;
+import java.sql.Types;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
@@ -204,6 +207,49 @@ class UnfencedPoolsTest {
         }
 
         assertThat(bare.sold("plain", sku)).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"select, {call sales()}", "callIfNoReturn, {? = call sales()}"})
+    void acceptsTheEscapeSyntaxForAFunction(String mode, String call) {
+        Site bare = Site.create();
+        bare.execute("CREATE FUNCTION sales() RETURNS bigint LANGUAGE sql AS $$" + TwoPools.READ + "$$");
+
+        assertThatNoException().isThrownBy(() -> callUnderALock(bare, mode, call));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"call", "callIfNoReturn"})
+    void rejectsTheEscapeSyntaxForAProcedure(String mode) {
+        Site bare = Site.create();
+        bare.execute("CREATE PROCEDURE sell() LANGUAGE sql AS $$" + Site.sale("plain", sku) + "$$");
+
+        assertThatThrownBy(() -> callUnderALock(bare, mode, "{call sell()}"))
+                .hasStackTraceContaining("cannot protect a write to the pool 'second'");
+
+        assertThat(bare.sold("plain", sku)).isZero();
+    }
+
+    private void callUnderALock(Site site, String mode, String call) {
+        try (JdbcShop shop = new JdbcShop()) {
+            HikariDataSource second = shop.pool(site);
+            second.addDataSourceProperty("escapeSyntaxCallMode", mode);
+            shop.start(beans -> {
+                JdbcShop.primary(beans, () -> shop.pool(main));
+                beans.registerBean("second", DataSource.class, () -> second);
+                beans.registerBean(LockBackend.class, () -> InMemoryLockBackend.create());
+            });
+            JdbcTemplate sql = new JdbcTemplate(shop.context().getBean("second", DataSource.class));
+            shop.sales()
+                    .locked(
+                            sku,
+                            () -> sql.execute(call, (CallableStatement statement) -> {
+                                if (call.contains("?")) {
+                                    statement.registerOutParameter(1, Types.BIGINT);
+                                }
+                                return statement.execute();
+                            }));
+        }
     }
 
     @ParameterizedTest
