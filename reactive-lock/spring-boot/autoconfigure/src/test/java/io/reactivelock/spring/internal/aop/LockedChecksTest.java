@@ -98,6 +98,27 @@ class LockedChecksTest {
         });
     }
 
+    static class SendsPreparedData {
+        @Locked(name = "a", fenced = Locked.Fencing.FALSE)
+        public StreamingResponseBody download() {
+            return out -> out.write(1);
+        }
+
+        @Locked(name = "a", fenced = Locked.Fencing.FALSE)
+        public ResponseEntity<Flux<String>> list() {
+            return ResponseEntity.ok(Flux.just("sold"));
+        }
+    }
+
+    @Test
+    void acceptsAStreamedResponseOfAnUnfencedMethod() {
+        withLocks().withBean(SendsPreparedData.class).run(context -> {
+            assertThat(context.getBean(SendsPreparedData.class).download()).isNotNull();
+            assertThat(context.getBean(SendsPreparedData.class).list().hasBody())
+                    .isTrue();
+        });
+    }
+
     static class SkipsANumber {
         @Locked(name = "a", onBusy = Locked.OnBusy.SKIP)
         public int count() {
