@@ -36,6 +36,9 @@ import reactor.core.CoreSubscriber;
  * Calls to subscribers, drivers and schedulers are effects of the step, and run after the monitor is released.
  */
 final class NamedLock extends TimerEntry {
+    /** Limits the tokens for callers that have not arrived, because unused tokens would run ahead of the clock. */
+    private static final int EXPECTED_BATCH = 100;
+
     private static final String OF_THIS_CLIENT = "held by another holder in this same client";
     private static final String HOW_TO_REENTER =
             "; if that is the caller itself, pass its lease on, and make the request reentrant()";
@@ -119,7 +122,8 @@ final class NamedLock extends TimerEntry {
         }
         if (seat != null && seat.dueIn(step) <= 0) {
             // One token per local hand-off. Where callers queue, more of them arrive during the batch.
-            int tokens = waiters.size() > 1 ? runtime.options.localHandOffLeases() : 1;
+            int expected = waiters.size() > 1 ? Math.max(waiters.size(), EXPECTED_BATCH) : 1;
+            int tokens = Math.min(expected, runtime.options.localHandOffLeases());
             step.send(seat.expect(new Attempt(this, seat, first, tokens)));
         }
     }

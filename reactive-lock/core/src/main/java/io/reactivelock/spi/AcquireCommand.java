@@ -12,8 +12,8 @@ import java.util.Objects;
  * @param holder the holder that requests the lock
  * @param leaseTime how long the server keeps the grant without a renewal; the backend rounds it up to its unit
  * @param tokenAbove the value that the token must exceed, 0 or more
- * @param tokens the number of consecutive tokens to reserve, 1 or more: one for each waiter that may get the lock by a
- *     hand-off inside the client. The backend may reserve fewer
+ * @param tokens the number of consecutive tokens to reserve, 1 or more: one for each lease that the client expects to
+ *     serve from the grant. The backend may reserve fewer
  * @param permits the requested {@link LockBackend#permits() permits}, or {@link Permits#LOCK} for an exclusive lock
  */
 public record AcquireCommand(
@@ -25,8 +25,8 @@ public record AcquireCommand(
      * @param holder the holder that requests the lock
      * @param leaseTime how long the server keeps the grant without a renewal; the backend rounds it up to its unit
      * @param tokenAbove the value that the token must exceed, 0 or more
-     * @param tokens the number of consecutive tokens to reserve, 1 or more: one for each waiter that may get the lock
-     *     by a hand-off inside the client. The backend may reserve fewer
+     * @param tokens the number of consecutive tokens to reserve, 1 or more: one for each lease that the client expects
+     *     to serve from the grant. The backend may reserve fewer
      * @param permits the requested {@link LockBackend#permits() permits}, or {@link Permits#LOCK} for an exclusive lock
      */
     public AcquireCommand {

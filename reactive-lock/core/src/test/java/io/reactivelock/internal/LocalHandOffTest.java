@@ -96,6 +96,19 @@ class LocalHandOffTest {
     }
 
     @Test
+    void anUnlimitedBatchReservesFewTokens() {
+        client = client(Integer.MAX_VALUE, ofMillis(50));
+        acquired(3, false);
+        acquire();
+        acquire();
+        for (int i = 0; i < 3; i++) {
+            last().release().subscribe();
+        }
+
+        assertThat(backend.commands.get(1).tokens()).isEqualTo(100);
+    }
+
+    @Test
     void oneContenderRequestsTokensForAWholeBatch() {
         acquire();
         acquire();
