@@ -4,6 +4,8 @@ import static io.reactivelock.Waiting.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.r2dbc.R2dbcFencingGuard;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.shapes.TwoPools.Api;
@@ -47,6 +49,11 @@ class LateBodiesTest {
         public <T> Mono<T> respond(Mono<T> response) {
             return response;
         }
+
+        @Locked(name = "handler", fenced = Locked.Fencing.FALSE)
+        public <T> Mono<T> respondUnfenced(Mono<T> response) {
+            return response;
+        }
     }
 
     private record Writers(List<HttpMessageWriter<?>> messageWriters, List<ViewResolver> viewResolvers)
@@ -63,8 +70,7 @@ class LateBodiesTest {
         MockServerWebExchange exchange = MockServerWebExchange.from(MockServerHttpRequest.post("/"));
         exchange.getResponse().beforeCommit(() -> beforeCommit);
         Mono<String> sent = form == Form.ENTITY
-                ? handler.respond(Mono.just(ResponseEntity.ok(body)))
-                        .flatMap(entity -> Objects.requireNonNull(entity.getBody()))
+                ? handler.respond(Mono.just(ResponseEntity.ok(body))).flatMap(LateBodiesTest::bodyOf)
                 : handler.respond(
                                 form == Form.PUBLISHER
                                         ? ServerResponse.ok().body(body, String.class)
@@ -83,7 +89,7 @@ class LateBodiesTest {
 
         for (Mono<Void> sale : List.of(shop.sale("plain", sku), shop.sales().inTransaction(shop.sale("plain", sku)))) {
             assertThatThrownBy(() -> serve(form, sale, Mono.empty()))
-                    .hasStackTraceContaining("Handler.respond writes after its lock was released");
+                    .hasStackTraceContaining("body writes after lock 'handler' was released");
         }
 
         assertThat(main.sold("plain", sku)).isZero();
@@ -96,6 +102,40 @@ class LateBodiesTest {
 
         assertThat(serve(form, read.then(shop.sales().inTransaction(read)), Mono.empty()))
                 .isEqualTo("done");
+    }
+
+    @Test
+    void rejectsAWriteAfterTheInjectedClientOrGuard() {
+        String sku = Site.newSku();
+        LockClient locks = shop.context().getBean(LockClient.class);
+        R2dbcFencingGuard guard = shop.context().getBean(R2dbcFencingGuard.class);
+        Mono<ResponseEntity<Mono<Void>>> response = Mono.just(ResponseEntity.ok(shop.sale("plain", sku)));
+
+        for (Mono<ResponseEntity<Mono<Void>>> call : List.of(
+                locks.withLock(LockRequest.of(sku), _ -> response),
+                guard.withLock(locks, LockRequest.of(sku), _ -> response))) {
+            assertThatThrownBy(() -> call.flatMap(LateBodiesTest::bodyOf).block(PATIENCE))
+                    .hasStackTraceContaining("body writes after lock '" + sku + "' was released");
+        }
+
+        assertThat(main.sold("plain", sku)).isZero();
+    }
+
+    @Test
+    void acceptsAWriteAfterAnUnfencedMethod() {
+        String sku = Site.newSku();
+
+        shop.context()
+                .getBean(Handler.class)
+                .respondUnfenced(Mono.just(ResponseEntity.ok(shop.sale("plain", sku))))
+                .flatMap(LateBodiesTest::bodyOf)
+                .block(PATIENCE);
+
+        assertThat(main.sold("plain", sku)).isOne();
+    }
+
+    private static <T> Mono<T> bodyOf(ResponseEntity<Mono<T>> entity) {
+        return Objects.requireNonNull(entity.getBody());
     }
 
     @Test

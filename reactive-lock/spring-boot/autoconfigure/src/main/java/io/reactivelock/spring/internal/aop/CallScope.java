@@ -1,6 +1,5 @@
 package io.reactivelock.spring.internal.aop;
 
-import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.cache.LockedCall;
 import io.reactivelock.spring.internal.data.EntityArguments;
 import java.util.function.Consumer;
@@ -10,13 +9,11 @@ import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
 /**
- * Shows a locked call to Spring Data's callbacks and to the caches, and marks the body of its response.
+ * Shows a locked call to Spring Data's callbacks and to the caches.
  *
  * @param isFenced whether one of the method's locks is fenced
  */
 record CallScope(EntityArguments entities, boolean isFenced) {
-    private static final boolean HAS_WEBFLUX = OptionalClasses.has(LateBodies.RESPONSE);
-
     @FunctionalInterface
     interface Body {
         @Nullable
@@ -47,11 +44,7 @@ record CallScope(EntityArguments entities, boolean isFenced) {
 
     Mono<Object> around(MethodInvocation call, Mono<Object> locked) {
         Mono<Object> scoped = entities.around(call.getArguments(), locked);
-        if (!isFenced) {
-            return scoped;
-        }
-        Mono<Object> result = LockedCall.around(call.getMethod(), scoped);
-        return HAS_WEBFLUX ? result.map(value -> LateBodies.mark(value, call.getMethod())) : result;
+        return isFenced ? LockedCall.around(call.getMethod(), scoped) : scoped;
     }
 
     <T> Flux<T> around(MethodInvocation call, Flux<T> locked) {

@@ -33,7 +33,7 @@ public final class LockedRuntimeHints implements RuntimeHintsRegistrar, BeanRegi
                 .registerTypeIfPresent(classLoader, "io.reactivelock.operate.ClientInfo");
         // LateBodies proxies these interfaces.
         for (String type : List.of(
-                LateBodies.RESPONSE,
+                "org.springframework.web.reactive.function.server.ServerResponse",
                 "org.springframework.web.reactive.function.server.EntityResponse",
                 "org.springframework.http.codec.HttpMessageWriter")) {
             hints.reflection().registerTypeIfPresent(classLoader, type, MemberCategory.INVOKE_PUBLIC_METHODS);

@@ -19,9 +19,8 @@
  * </ol>
  *
  * <p>At startup, {@code LockAttributeParser} validates the annotations, and {@code FencingVerifier} reports methods
- * whose lease cannot reach a fenced pool. {@code ReachableStores} tells it which stores a method can use.
- * {@code GuardResolver} selects a method's guard, at the latest on first use. {@code LateBodies} keeps a response's body
- * from writing after the release.
+ * whose lease cannot reach a fenced pool. {@code ReachableStores} tells it which stores a method calls.
+ * {@code GuardResolver} selects a method's guard, at the latest on first use.
  *
  * <p>A tag such as (E2) in a comment names a rule in {@code docs/spec.md}.
  */

@@ -5,6 +5,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.shared.internal.tokens.KnownTurns;
+import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.UnfencedLockClient;
 import io.reactivelock.spring.internal.pools.R2dbcLeases;
 import java.util.Objects;
@@ -32,6 +33,8 @@ import reactor.util.context.ContextView;
  * caller releases; one that an outer call already holds; and those of a method that suspends that transaction.
  */
 final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
+    private static final boolean HAS_WEBFLUX = OptionalClasses.has(LateBodies.RESPONSE);
+
     /** Null if the application has no R2DBC pools that the starter fences. */
     private final @Nullable R2dbcLeases pools;
 
@@ -82,10 +85,13 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
         return Mono.deferContextual(context -> {
                     Function<Lease, Mono<? extends T>> fenced = fenced(context, work);
                     Mono<Lease> bound = transactionLease(context, request, isSingleTry);
-                    return bound == null
+                    Mono<T> result = bound == null
                             ? call.apply(request, fenced)
                             : bound.flatMap(lease ->
                                     call.apply(request.reentrant(), fenced).contextWrite(lease::putInto));
+                    return HAS_WEBFLUX && poolsFor(context) != null
+                            ? result.map(value -> LateBodies.mark(value, request.name()))
+                            : result;
                 })
                 .contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
     }

@@ -1,7 +1,6 @@
-package io.reactivelock.spring.internal.aop;
+package io.reactivelock.spring.internal.transaction;
 
 import io.reactivelock.spring.internal.pools.FencedPools;
-import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.function.Consumer;
@@ -10,7 +9,6 @@ import org.springframework.aop.support.AopUtils;
 import org.springframework.core.ReactiveAdapterRegistry;
 import org.springframework.http.ResponseEntity;
 import org.springframework.http.codec.HttpMessageWriter;
-import org.springframework.util.ClassUtils;
 import org.springframework.web.reactive.function.server.EntityResponse;
 import org.springframework.web.reactive.function.server.RenderingResponse;
 import org.springframework.web.reactive.function.server.ServerResponse;
@@ -31,29 +29,31 @@ final class LateBodies {
     private record Writers(List<HttpMessageWriter<?>> messageWriters, List<ViewResolver> viewResolvers)
             implements ServerResponse.Context {}
 
-    static Object mark(Object result, Method method) {
-        return switch (result) {
-            case ResponseEntity<?> entity
-            when entity.getClass() == ResponseEntity.class
-                    && entity.getBody() instanceof Publisher<?> body
-                    && (body instanceof Mono || body instanceof Flux) ->
-                ResponseEntity.status(entity.getStatusCode())
-                        .headers(entity.getHeaders())
-                        .body(marked(body, method));
-            case EntityResponse<?> response ->
-                ReactiveAdapterRegistry.getSharedInstance().getAdapter(null, response.entity()) == null
-                        ? response
-                        : withMarkingWriters(EntityResponse.class, response, method);
-            case ServerResponse response
-            when !(response instanceof RenderingResponse)
-                    && response.getClass().getName().startsWith("org.springframework.") ->
-                withMarkingWriters(ServerResponse.class, response, method);
-            default -> result;
-        };
+    @SuppressWarnings("unchecked") // the result keeps its public type
+    static <T> T mark(T result, String lock) {
+        return (T)
+                switch (result) {
+                    case ResponseEntity<?> entity
+                    when entity.getClass() == ResponseEntity.class
+                            && entity.getBody() instanceof Publisher<?> body
+                            && (body instanceof Mono || body instanceof Flux) ->
+                        ResponseEntity.status(entity.getStatusCode())
+                                .headers(entity.getHeaders())
+                                .body(marked(body, lock));
+                    case EntityResponse<?> response ->
+                        ReactiveAdapterRegistry.getSharedInstance().getAdapter(null, response.entity()) == null
+                                ? response
+                                : withMarkingWriters(EntityResponse.class, response, lock);
+                    case ServerResponse response
+                    when !(response instanceof RenderingResponse)
+                            && response.getClass().getName().startsWith("org.springframework.") ->
+                        withMarkingWriters(ServerResponse.class, response, lock);
+                    default -> result;
+                };
     }
 
     /** A response hides its publisher in a {@code BodyInserter}, which passes it to one of the message writers. */
-    private static Object withMarkingWriters(Class<?> type, ServerResponse response, Method method) {
+    private static Object withMarkingWriters(Class<?> type, ServerResponse response, String lock) {
         return intercept(type, response, "writeTo", arguments -> {
             ServerResponse.Context context = (ServerResponse.Context) arguments[1];
             List<HttpMessageWriter<?>> writers = context.messageWriters().stream()
@@ -61,7 +61,7 @@ final class LateBodies {
                             HttpMessageWriter.class,
                             writer,
                             "write",
-                            write -> write[0] = marked((Publisher<?>) write[0], method)))
+                            write -> write[0] = marked((Publisher<?>) write[0], lock)))
                     .toList();
             arguments[1] = new Writers(writers, context.viewResolvers());
         });
@@ -77,11 +77,11 @@ final class LateBodies {
                 }));
     }
 
-    private static Publisher<?> marked(Publisher<?> body, Method method) {
+    private static Publisher<?> marked(Publisher<?> body, String lock) {
         Context mark = Context.of(
                 FencedPools.AFTER_RELEASE,
-                "the response body of " + ClassUtils.getQualifiedMethodName(method) + " writes after its lock was"
-                        + " released; finish the write first, as in write.flatMap(ServerResponse.ok()::bodyValue)");
+                "a response body writes after lock '" + lock + "' was released;"
+                        + " finish the write first, as in write.flatMap(ServerResponse.ok()::bodyValue)");
         return body instanceof Mono<?> one
                 ? one.contextWrite(mark)
                 : Flux.from(body).contextWrite(mark);
