@@ -1,5 +1,3 @@
-import io.quarkus.hibernate.reactive.panache.PanacheEntityBase;
-import io.quarkus.hibernate.reactive.panache.common.WithTransaction;
 import io.r2dbc.spi.ConnectionFactory;
 import io.r2dbc.spi.Result;
 import io.reactivelock.LockClient;
@@ -13,9 +11,8 @@ import io.reactivelock.spring.*;
 import io.reactivelock.vertx.VertxLockClient;
 import io.smallrye.mutiny.Uni;
 import io.vertx.core.Future;
-import jakarta.enterprise.context.ApplicationScoped;
 import org.springframework.scheduling.annotation.*;
-import org.springframework.transaction.annotation.Transactional;
+import org.springframework.transaction.annotation.*;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -31,10 +28,6 @@ abstract class Preamble {
     MutinyFencingGuard mutinyGuard;
 
     abstract Mono<Receipt> pay(Order order);
-}
-
-class Product extends PanacheEntityBase {
-    int sold;
 }
 
 record Order(String id) {}

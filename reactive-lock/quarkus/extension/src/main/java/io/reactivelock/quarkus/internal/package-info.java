@@ -6,11 +6,13 @@
  * a {@code UniCall}, or to a {@code BlockingCall}, once the {@code Schemas} are ready.
  *
  * <p>{@code JdbcDatabase} puts an {@code AgroalFence} into each JDBC pool, which hands out the guard's connections.
- * {@code ReactiveDatabase} puts a {@code ReactivePoolFence} into each reactive one.
+ * {@code ReactiveDatabase} puts a {@code ReactivePoolFence} into each reactive one. Beside the guard's own pools,
+ * {@code SecondaryPool} and {@code ReactiveReplica} make a holder wait for a replica.
  *
  * <p>{@code TransactionSessions} and {@code TenantSchemas} adapt Hibernate ORM's caches and tenants to the locks.
  * {@code RequestSessions}, {@code PersistenceUnits} and {@code ReactiveMergeCheck} apply the rules for entities from
- * before a lock.
+ * before a lock. {@code HolderCacheInterceptor} bypasses {@code @CacheResult}. The build installs these beans through
+ * {@code SessionHooks} and {@code CachedMethods}, and fails if a version of Quarkus would go around them.
  */
 @NullMarked
 package io.reactivelock.quarkus.internal;
