@@ -12,6 +12,7 @@ import io.reactivelock.conformance.EntitySession;
 import io.reactivelock.conformance.EntryPoint;
 import io.reactivelock.conformance.Environment;
 import io.reactivelock.conformance.Fixture;
+import io.reactivelock.conformance.JoiningScenarios;
 import io.reactivelock.conformance.Subject;
 import io.reactivelock.conformance.Write;
 import io.reactivelock.conformance.WriteContract;
@@ -36,7 +37,7 @@ import javax.sql.DataSource;
 /** Runs the write scenarios through {@code @Locked} on Hibernate ORM and JTA. */
 @QuarkusTest
 @TestProfile(ConformanceProfile.class)
-class ConformanceTest extends WriteContract implements EntityScenarios {
+class ConformanceTest extends WriteContract implements EntityScenarios, JoiningScenarios {
     @Inject
     Bank bank;
 
@@ -193,11 +194,6 @@ class ConformanceTest extends WriteContract implements EntityScenarios {
             } catch (SQLException e) {
                 throw new IllegalStateException(e);
             }
-        }
-
-        @Override
-        public Class<? extends RuntimeException> lockInTransactionError() {
-            return IllegalStateException.class;
         }
 
         /** The application outlives the scenario. */

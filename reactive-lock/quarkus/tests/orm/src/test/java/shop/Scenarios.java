@@ -32,6 +32,11 @@ public class Scenarios {
         return new SimpleMeterRegistry();
     }
 
+    @Transactional
+    void unlocked(Runnable work) {
+        work.run();
+    }
+
     @Locked("item:{sku}")
     @Transactional
     void inTransaction(String sku, Runnable work) {

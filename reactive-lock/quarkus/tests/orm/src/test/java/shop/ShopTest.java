@@ -28,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -153,13 +154,67 @@ class ShopTest {
     }
 
     @Test
-    void rejectsATransactionThatTheLockDoesNotProtect() {
-        Runnable sale = () -> shop.sell(sku);
-        String advice = "put the same @Locked on the method that begins the transaction";
+    void aLockInsideATransactionLastsUntilItsEnd() {
+        scenarios.unlocked(() -> {
+            write(other);
+            shop.sell(sku);
+            shop.sell(sku);
+            assertThat(isFree(sku)).isFalse();
+        });
+        scenarios.inTransaction(other, () -> shop.sell(sku));
 
-        assertThatThrownBy(() -> QuarkusTransaction.requiringNew().run(sale)).hasMessageContaining(advice);
-        assertThatThrownBy(() -> scenarios.inTransaction(other, sale)).hasMessageContaining(advice);
-        assertThatThrownBy(() -> scenarios.unfenced(sku, sale)).hasMessageContaining(advice);
+        assertThat(List.of(sold(sku), sold(other))).containsExactly(3, 1);
+        assertThat(isFree(sku)).isTrue();
+    }
+
+    @Test
+    void refreshesAnEntityThatTheTransactionHasLoadedBeforeTheLock() {
+        scenarios.unlocked(() -> {
+            Item earlier = Item.findById(sku);
+            assertThat(send("POST", "/sell/" + sku).join().body()).isEqualTo("1");
+            shop.sell(sku);
+            assertThat(earlier.sold).isEqualTo(2);
+        });
+
+        assertThat(sold(sku)).isEqualTo(2);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aTakeoverAfterTheLockedMethodFailsItsCallersCommit(boolean flushes) {
+        Runnable work = () -> {
+            write(other);
+            shop.sell(sku);
+            if (flushes) {
+                Item.flush();
+            }
+            scenarios.overtake(sku);
+        };
+
+        assertThatThrownBy(() -> scenarios.unlocked(work)).isInstanceOf(StaleTokenException.class);
+        assertThat(List.of(sold(sku), sold(other))).containsOnly(0);
+        assertThat(isFree(sku)).isTrue();
+    }
+
+    /** Each waiter keeps one of the pool's four connections. */
+    @Test
+    void waitersInsideTransactionsLeaveTheHolderItsAdvance() throws InterruptedException {
+        Runnable order = () -> scenarios.unlocked(() -> {
+            Item.count();
+            shop.sell(sku);
+        });
+        List<Thread> orders = Stream.generate(() -> Thread.ofPlatform().start(order)).limit(12).toList();
+        for (Thread each : orders) {
+            each.join();
+        }
+
+        assertThat(sold(sku)).isEqualTo(orders.size());
+    }
+
+    @Test
+    void rejectsAFencedCallInATransactionUnderTheSameUnfencedLock() {
+        assertThatThrownBy(() -> scenarios.unfenced(sku, () -> shop.sell(sku)))
+                .hasMessageContaining("fence the outer call");
     }
 
     @Test
@@ -249,6 +304,12 @@ class ShopTest {
     private void sellAndAudit() {
         shop.sell(sku);
         QuarkusTransaction.requiringNew().run(() -> write(other));
+    }
+
+    private boolean isFree(String sku) {
+        return locks.tryWithLock(LockRequest.of("item:" + sku), lease -> Mono.just(true))
+                .hasElement()
+                .block();
     }
 
     private JobRun awaitSuccess(String name) {

@@ -61,7 +61,14 @@ public class Orders {
     @Path("in-transaction/{sku}")
     @WithTransaction
     public Uni<String> inTransaction(String sku) {
-        return outcome(shop.sell(sku));
+        return Item.findById(sku).chain(() -> outcome(shop.sell(sku)));
+    }
+
+    @POST
+    @Path("joined/{sku}")
+    @WithTransaction
+    public Uni<Integer> joined(String sku) {
+        return shop.sell(sku).chain(() -> shop.sell(sku));
     }
 
     private static Uni<String> outcome(Uni<?> sale) {

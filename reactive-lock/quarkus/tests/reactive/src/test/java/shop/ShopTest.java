@@ -12,8 +12,15 @@ import io.quarkus.test.junit.QuarkusTest;
 import io.quarkus.test.vertx.RunOnVertxContext;
 import io.quarkus.test.vertx.UniAsserter;
 import io.quarkus.vertx.VertxContextSupport;
+import io.reactivelock.FencingToken;
+import io.reactivelock.Holder;
+import io.reactivelock.LockClient;
+import io.reactivelock.LockRequest;
+import io.reactivelock.fencing.mutiny.MutinyFencingGuard;
 import io.reactivelock.quarkustests.ShopServers;
 import io.smallrye.mutiny.Uni;
+import io.vertx.core.Context;
+import io.vertx.core.Vertx;
 import io.vertx.mutiny.sqlclient.Pool;
 import jakarta.inject.Inject;
 import java.net.URI;
@@ -31,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import reactor.core.publisher.Mono;
 
 /** The annotation on Hibernate Reactive and Panache, inside Quarkus and over HTTP. */
 @QuarkusTest
@@ -54,6 +62,12 @@ class ShopTest {
     SaleResource shop;
 
     @Inject
+    LockClient locks;
+
+    @Inject
+    MutinyFencingGuard guard;
+
+    @Inject
     Reports reports;
 
     @Inject
@@ -71,6 +85,56 @@ class ShopTest {
         assertThat(burst(i -> i % 2 == 0 ? "/orders/pair/left/right" : "/orders/pair/right/left"))
                 .containsOnly(200);
         assertThat(List.of(sold("left"), sold("right"))).containsOnly(BURST);
+    }
+
+    /** Each waiter keeps a connection of the pool. */
+    @Test
+    void aLockJoinsATransactionWithoutEntities() {
+        add("loquat");
+
+        assertThat(burst(i -> "/orders/joined/loquat")).containsOnly(200);
+        assertThat(sold("loquat")).isEqualTo(2 * BURST);
+    }
+
+    @Test
+    void aJoinedLockLastsUntilTheRollbackOfItsCaller() {
+        add("sloe");
+        Uni<Boolean> isFree = Uni.createFrom()
+                .completionStage(() -> locks.tryWithLock(LockRequest.of("item:sloe"), lease -> Mono.just(true))
+                        .hasElement()
+                        .toFuture());
+
+        assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(() -> Panache.withTransaction(
+                        () -> shop.sell("sloe").call(Panache::flush).chain(() -> onContext(isFree)).invoke(free -> {
+                            throw new IllegalStateException("declined, and the lock is free: " + free);
+                        }))))
+                .hasMessage("declined, and the lock is free: false");
+        assertThat(post("/sell/sloe").join().body()).isEqualTo("1");
+    }
+
+    @Test
+    void aTakeoverAfterAJoinedMethodFailsItsCallersCommit() {
+        add("haw");
+        FencingToken later = new FencingToken(Long.MAX_VALUE / 2, new Holder(1, 1));
+
+        assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(() -> Panache.withTransaction(
+                        () -> shop.sell("haw").call(() -> guard.advance("item:haw", later)))))
+                .isNotNull();
+        assertThat(sold("haw")).isZero();
+    }
+
+    @Test
+    void onlyTheSessionWritesUnderAJoinedLock() throws Throwable {
+        add("yuzu");
+        Supplier<Uni<?>> write = direct.prepare(DirectWrites.Way.QUERY, "yuzu");
+
+        assertThatThrownBy(() -> VertxContextSupport.subscribeAndAwait(
+                        () -> Panache.withTransaction(() -> direct.locked("yuzu", write))))
+                .hasMessageContaining("began before the lock");
+        VertxContextSupport.subscribeAndAwait(() -> Panache.withTransaction(
+                () -> direct.locked("yuzu", () -> number("SELECT 1")).chain(write::get)));
+
+        assertThat(sold("yuzu")).isOne();
     }
 
     @Test
@@ -223,6 +287,11 @@ class ShopTest {
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build();
         return client.sendAsync(request, HttpResponse.BodyHandlers.ofString());
+    }
+
+    private static <T> Uni<T> onContext(Uni<T> call) {
+        Context context = Vertx.currentContext();
+        return call.emitOn(task -> context.runOnContext(_ -> task.run()));
     }
 
     private void add(String sku) {

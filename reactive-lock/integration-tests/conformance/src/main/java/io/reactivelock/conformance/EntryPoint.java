@@ -22,7 +22,7 @@ public enum EntryPoint {
     /** Hibernate with open-in-view and a second-level cache. */
     SPRING_JPA("Spring blocking", Contract.JOINING, Contract.ENTITIES),
     QUARKUS_REACTIVE("Quarkus reactive", Contract.ENTITIES, Contract.FRAMEWORK),
-    QUARKUS_ORM("Quarkus ORM", Contract.ENTITIES, Contract.FRAMEWORK);
+    QUARKUS_ORM("Quarkus ORM", Contract.JOINING, Contract.ENTITIES, Contract.FRAMEWORK);
 
     private final String column;
 

@@ -49,7 +49,8 @@ public interface JoiningScenarios {
         Call holder =
                 scene().callUntil(holds, Write.of(Mode.AUTO_COMMIT, account, holds, execute(account.depositSql(1))));
         List<Call> waiters = new ArrayList<>();
-        for (int i = 0; i < Environment.POOL_SIZE; i++) {
+        int connections = Environment.POOL_SIZE - (scene().has(Difference.POOL_SIZE) ? 1 : 0);
+        for (int i = 0; i < connections; i++) {
             Pause hasConnection = scene().pause();
             hasConnection.resume();
             Step sale = call(locked(account, account.deposit()));
@@ -60,7 +61,7 @@ public interface JoiningScenarios {
 
         holder.succeeds();
         waiters.forEach(Call::succeeds);
-        assertThat(account.balance()).isEqualTo(Environment.POOL_SIZE + 1);
+        assertThat(account.balance()).isEqualTo(connections + 1);
     }
 
     /** The default level is READ COMMITTED on PostgreSQL, and REPEATABLE READ on MySQL. */

@@ -27,8 +27,9 @@ import java.lang.annotation.Target;
  * {@link LockClient#withLock} lists the errors. Futures, streams and {@code Multi} fail the build.
  *
  * <p>The lock is acquired before the method's transaction, and released after the commit. A nested call reenters a lock
- * that its caller holds. Acquiring another lock inside a transaction fails with {@link IllegalStateException}, unless
- * the method suspends that transaction, or it belongs to a test.
+ * that its caller holds. A lock that is taken inside a transaction lasts until that transaction ends, unless the method
+ * suspends it. A {@code Uni} can take one only if it is fenced and exclusive, and the caller's session has no entities.
+ * Otherwise it fails with {@link IllegalStateException}, unless the transaction belongs to a test.
  */
 @Documented
 @InterceptorBinding

@@ -43,6 +43,16 @@ public interface SqlPool<C> extends ProbeSource<C> {
         return true;
     }
 
+    /** Returns whether a connection from {@link #connectSpare} would certainly lead to the pool's database. */
+    default boolean hasSpares() {
+        return !maySelectSchema();
+    }
+
+    /** Opens a connection for {@code SpareSessions}, and fails like {@link #connectFresh}. */
+    default Mono<SqlSession<C>> connectSpare() {
+        return connectFresh();
+    }
+
     /** Returns a session on a caller's connection. The protocol never closes it. */
     SqlSession<C> ofCaller(C connection);
 }

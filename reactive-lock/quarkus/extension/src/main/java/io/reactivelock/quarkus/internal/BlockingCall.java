@@ -5,11 +5,11 @@ import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.blocking.BlockingLockClient;
 import io.reactivelock.blocking.internal.BlockingCalls;
+import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.quarkus.Locked;
 import io.reactivelock.recipes.internal.BlockingJob;
 import io.reactivelock.recipes.internal.BlockingJob.Result;
 import io.reactivelock.recipes.internal.JobMethod;
-import io.reactivelock.shared.internal.tokens.JointRelease;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -30,7 +30,8 @@ record BlockingCall(
         implements LockedCalls.Call {
     /** Runs between the last lock and the method. Only an application with Hibernate ORM has such a bean. */
     interface Preparation {
-        void onLocksAcquired(Object arguments);
+        /** @param isNewInTransaction whether one of the locks has just joined the current transaction */
+        void onLocksAcquired(Object arguments, boolean isNewInTransaction);
     }
 
     static BlockingCall of(
@@ -39,7 +40,7 @@ record BlockingCall(
             @Nullable JtaFence jta,
             @Nullable JobMethod job,
             Preparation preparation) {
-        BlockingLockClient client = BlockingLockClient.create(locks);
+        BlockingLockClient client = BlockingLockClient.create(jta == null ? locks : jta.clientFor(method, locks));
         if (!method.locked().fenced()) {
             client = client.unfenced();
         } else if (jta != null && (job != null || jta.database().hasInterceptors())) {
@@ -53,10 +54,11 @@ record BlockingCall(
     @Override
     public @Nullable Object invoke(Supplier<CallLocks> names, Callable<?> body) throws Exception {
         CallLocks locks = names.get();
-        boolean joinsTest = jta != null && jta.admit(method, locks);
-        // The transaction of a test began before the lock, and never commits.
-        Object value = (joinsTest ? new BlockingCall(method, client.unfenced(), jta, job, preparation) : this)
-                .run(locks, body);
+        boolean isNewInTransaction = jta != null && jta.admit(method, locks, job != null);
+        Object value = run(locks, () -> {
+            preparation.onLocksAcquired(locks.arguments(), isNewInTransaction);
+            return Optional.ofNullable(body.call());
+        });
         return value == null && mayBeSkipped() && method.source().getReturnType() == Optional.class
                 ? Optional.empty()
                 : value;
@@ -66,29 +68,23 @@ record BlockingCall(
         return job != null || method.locked().onBusy() == Locked.OnBusy.SKIP;
     }
 
-    private @Nullable Object run(CallLocks locks, Callable<?> body) throws Exception {
+    private @Nullable Object run(CallLocks locks, Callable<Optional<Object>> body) throws Exception {
         if (job == null) {
-            return lock(locks, 0, JointRelease.NONE, body).orElse(null);
+            return BlockingCalls.<Optional<Object>, Exception>underAll(
+                            locks.requests().size(), (index, rest) -> lock(locks.request(index), rest), body::call)
+                    .orElse(null);
         }
         BlockingJob.Attempt<Exception> attempt = trigger -> client.tryWithLock(
                         trigger.limit(locks.request(0)),
-                        lease -> BlockingJob.runIfClaimed(
-                                job, trigger, trigger.claim(lease), () -> proceed(locks, body)))
+                        lease -> BlockingJob.runIfClaimed(job, trigger, trigger.claim(lease), body::call))
                 .orElse(Result.of(Result.Status.LOCK_HELD));
         BlockingJob<Exception> call = new BlockingJob<>(job, attempt, BlockingJob.Rescheduler.NONE);
         return call.start().value();
     }
 
-    private Optional<Object> lock(CallLocks locks, int index, JointRelease outer, Callable<?> body) throws Exception {
-        LockRequest request = locks.request(index);
-        BlockingLockClient.Work<Optional<Object>, Exception> work = lease -> {
-            JointRelease releases = BlockingCalls.withInnermostLease(outer);
-            try {
-                return locks.isLast(index) ? proceed(locks, body) : lock(locks, index + 1, releases, body);
-            } finally {
-                releases.start();
-            }
-        };
+    private Optional<Object> lock(LockRequest request, ThreadLeases.Call<Optional<Object>, Exception> rest)
+            throws Exception {
+        BlockingLockClient.Work<Optional<Object>, Exception> work = _ -> rest.run();
         return switch (method.locked().onBusy()) {
             case WAIT -> client.withLock(request, work);
             case SKIP -> client.tryWithLock(request, work).flatMap(value -> value);
@@ -96,10 +92,5 @@ record BlockingCall(
                 client.tryWithLock(request, work)
                         .orElseThrow(() -> new LockTimeoutException(request.name(), Duration.ZERO, null));
         };
-    }
-
-    private Optional<Object> proceed(CallLocks locks, Callable<?> body) throws Exception {
-        preparation.onLocksAcquired(locks.arguments());
-        return Optional.ofNullable(body.call());
     }
 }

@@ -5,7 +5,12 @@ import java.util.stream.Stream;
 
 /** An optional Quarkus extension. A class of that extension shows its presence, and enables the beans that need it. */
 enum Feature {
-    JDBC("io/quarkus/agroal/DataSource", "JdbcDatabase", "JtaFence"),
+    JDBC(
+            "io/quarkus/agroal/DataSource",
+            "JdbcDatabase",
+            "JtaFence",
+            "FailedCommits$Required",
+            "FailedCommits$RequiresNew"),
     HIBERNATE_ORM("io/quarkus/hibernate/orm/runtime/JPAConfig", "PersistenceUnits", "ConflictMapping"),
     SQL_CLIENT("io/quarkus/reactive/datasource/ReactiveDataSource", "ReactiveDatabase"),
     HIBERNATE_REACTIVE("org/hibernate/reactive/mutiny/Mutiny", "SessionBeans", "ReactiveMergeCheck"),

@@ -5,7 +5,6 @@ import io.agroal.api.configuration.AgroalConnectionFactoryConfiguration;
 import io.quarkus.arc.ClientProxy;
 import io.quarkus.arc.DefaultBean;
 import io.reactivelock.blocking.BlockingLockClient;
-import io.reactivelock.blocking.internal.BoundLease;
 import io.reactivelock.blocking.internal.SharedFences;
 import io.reactivelock.blocking.internal.ThreadLeases;
 import io.reactivelock.fencing.FencingGuardObserver;
@@ -118,12 +117,12 @@ class JdbcDatabase implements GuardedDatabase {
                 && AgroalFence.hasOtherInterceptors(pool);
     }
 
-    /** Returns the current thread's leases that its statements are checked against. */
-    List<BoundLease> fencedLeases() {
+    /** Returns whether the current thread's statements are checked against its lease of a lock. */
+    boolean fences(String lock) {
         JdbcFencingGuard guard = primary;
         Object fence = guard == null ? this : guard.fence();
         return Stream.concat(ThreadLeases.fencedBy(fence).stream(), ThreadLeases.sharedIn(fence).stream())
-                .toList();
+                .anyMatch(bound -> bound.lease().name().equals(lock));
     }
 
     /** An application whose only datasource has a name may produce its own guard, or have none. */

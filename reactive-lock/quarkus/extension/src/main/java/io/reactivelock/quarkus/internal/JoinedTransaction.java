@@ -28,6 +28,7 @@ final class JoinedTransaction {
     private final ConnectionOwner session;
     private final AtomicInteger uncommittedParts = new AtomicInteger();
     private volatile boolean hasEnded;
+    private volatile boolean isGone;
 
     private JoinedTransaction(ConnectionOwner session) {
         this.session = session;
@@ -50,9 +51,20 @@ final class JoinedTransaction {
         });
     }
 
+    /** Runs a method's body on its caller's context, whose later calls of a pool are no longer part of it. */
+    static Uni<?> beside(CallersTransaction transaction, Supplier<Uni<?>> body) {
+        if (current() != null) {
+            return body.get();
+        }
+        JoinedTransaction joined = new JoinedTransaction(transaction);
+        ContextLocals.put(KEY, joined);
+        return Uni.createFrom().deferred(body::get).onTermination().invoke(() -> joined.isGone = true);
+    }
+
     /** Quarkus forbids the local data of a root context, on which unlocked code may use a pool. */
     static @Nullable JoinedTransaction current() {
-        return VertxContext.isOnDuplicatedContext() ? ContextLocals.get(KEY, null) : null;
+        JoinedTransaction joined = VertxContext.isOnDuplicatedContext() ? ContextLocals.get(KEY, null) : null;
+        return joined == null || joined.isGone ? null : joined;
     }
 
     /** Rejects a connection from outside a fenced transaction, whose writes would commit after the lock's release. */

@@ -1,18 +1,19 @@
 package io.reactivelock.quarkus.internal;
 
+import io.reactivelock.DelegatingLockClient;
+import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
-import io.reactivelock.blocking.internal.BoundLease;
+import io.reactivelock.blocking.internal.OnceHeld;
 import io.reactivelock.blocking.internal.ThreadLeases;
-import jakarta.enterprise.context.Initialized;
-import jakarta.enterprise.event.Observes;
+import io.reactivelock.blocking.internal.TransactionLeases;
 import jakarta.inject.Singleton;
 import jakarta.transaction.Status;
-import jakarta.transaction.TransactionScoped;
+import jakarta.transaction.Synchronization;
 import jakarta.transaction.TransactionSynchronizationRegistry;
 import jakarta.transaction.Transactional.TxType;
-import java.util.List;
+import org.jspecify.annotations.Nullable;
 
-/** Rejects a locked call inside a JTA transaction that would outlast its locks. */
+/** Gives a lock to the JTA transaction in which it is taken, which keeps it until its end. (A23) */
 @Singleton
 class JtaFence {
     private final TransactionSynchronizationRegistry transactions;
@@ -24,14 +25,6 @@ class JtaFence {
         TEST
     }
 
-    /** The leases that a thread held when it began a transaction. */
-    private record Leases(List<BoundLease> all, List<BoundLease> fenced) {
-        boolean include(String name, boolean isFenced) {
-            return (isFenced ? fenced : all)
-                    .stream().anyMatch(bound -> bound.lease().name().equals(name));
-        }
-    }
-
     JtaFence(TransactionSynchronizationRegistry transactions, JdbcDatabase database) {
         this.transactions = transactions;
         this.database = database;
@@ -41,17 +34,19 @@ class JtaFence {
         return database;
     }
 
+    /** Returns the client of a method. One that suspends its caller's transaction releases its locks itself. */
+    LockClient clientFor(LockedMethod method, LockClient locks) {
+        return suspends(method) ? locks : new JoiningClient(locks);
+    }
+
     /**
-     * Rejects a call that would join a transaction that did not begin under the same locks.
+     * Rejects a call whose writes the current transaction would not check.
      *
-     * @return whether the call joins the transaction of a test
+     * @return whether the call brings a new lock into that transaction
      */
-    boolean admit(LockedMethod method, CallLocks locks) {
+    boolean admit(LockedMethod method, CallLocks locks, boolean isJob) {
         int status = transactions.getTransactionStatus();
-        if (status == Status.STATUS_NO_TRANSACTION
-                || method.transactionType()
-                        .filter(type -> type == TxType.REQUIRES_NEW || type == TxType.NOT_SUPPORTED)
-                        .isPresent()) {
+        if (status == Status.STATUS_NO_TRANSACTION || suspends(method)) {
             return false;
         }
         // An AFTER_SUCCESS observer runs in an ended transaction, where each statement would commit by itself.
@@ -62,26 +57,76 @@ class JtaFence {
             }
             return false;
         }
-        if (transactions.getResource(Key.TEST) != null) {
-            return true;
-        }
-        Leases leases = (Leases) transactions.getResource(Key.LEASES);
+        boolean hasNewLock = false;
         for (LockRequest request : locks.requests()) {
-            if (leases == null
-                    || !leases.include(request.name(), method.locked().fenced())) {
-                throw new IllegalStateException(
-                        method.name() + " was called in a transaction that lock '" + request.name()
-                                + "' does not protect until its commit; call it outside that transaction, or"
-                                + " put the same @Locked on the method that begins the transaction");
+            if (ThreadLeases.named(request.name()).isEmpty()) {
+                hasNewLock = true;
+            } else if (method.locked().fenced() && isHeldUnfenced(request)) {
+                throw new IllegalStateException(method.name() + " was called in a transaction under lock '"
+                        + request.name() + "' with fenced = false, whose commit is not checked; fence the outer call");
             }
         }
-        return false;
+        if (hasNewLock && isJob && transactions.getResource(Key.TEST) == null) {
+            throw new IllegalStateException(
+                    "The job " + method.name() + " was called in a transaction, which could roll"
+                            + " back a run that has been recorded; call it outside that transaction");
+        }
+        return hasNewLock;
     }
 
-    void onBegin(@Observes @Initialized(TransactionScoped.class) Object transaction) {
-        List<BoundLease> held = ThreadLeases.all();
-        if (!held.isEmpty()) {
-            transactions.putResource(Key.LEASES, new Leases(held, database.fencedLeases()));
+    /** A nested call's fence ends with that call, unless the transaction keeps the lock. */
+    private boolean isHeldUnfenced(LockRequest request) {
+        return !database.fences(request.name()) && TransactionLeases.keeping(request, kept()) == null;
+    }
+
+    private static boolean suspends(LockedMethod method) {
+        return method.transactionType()
+                .filter(type -> type == TxType.REQUIRES_NEW || type == TxType.NOT_SUPPORTED)
+                .isPresent();
+    }
+
+    private @Nullable TransactionLeases kept() {
+        return (TransactionLeases) transactions.getResource(Key.LEASES);
+    }
+
+    private final class JoiningClient extends DelegatingLockClient implements OnceHeld.Source {
+        JoiningClient(LockClient locks) {
+            super(locks);
+        }
+
+        @Override
+        public void beforeAdopting(String lock) {
+            // The annotation adopts no lease.
+        }
+
+        /** A transaction that can only roll back accepts no synchronization, and needs no new lock after the call. */
+        @Override
+        public @Nullable TransactionLeases transaction() {
+            int status = transactions.getTransactionStatus();
+            if (status != Status.STATUS_ACTIVE) {
+                return status == Status.STATUS_MARKED_ROLLBACK ? kept() : null;
+            }
+            TransactionLeases leases = kept();
+            if (leases == null) {
+                boolean isTest = transactions.getResource(Key.TEST) != null;
+                leases = new TransactionLeases(() -> isTest);
+                transactions.registerInterposedSynchronization(new Keeper(leases));
+                transactions.putResource(Key.LEASES, leases);
+            }
+            return leases;
+        }
+    }
+
+    /** After a timeout, JTA calls it on another thread. */
+    private record Keeper(TransactionLeases leases) implements Synchronization {
+        @Override
+        public void beforeCompletion() {
+            leases.beforeCommit();
+        }
+
+        @Override
+        public void afterCompletion(int status) {
+            leases.end();
         }
     }
 }

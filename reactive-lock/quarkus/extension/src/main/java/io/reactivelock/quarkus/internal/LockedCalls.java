@@ -93,7 +93,7 @@ class LockedCalls {
                         locks,
                         jta.isResolvable() ? jta.get() : null,
                         job,
-                        preparation.isResolvable() ? preparation.get() : _ -> {});
+                        preparation.isResolvable() ? preparation.get() : (_, _) -> {});
     }
 
     /** Finds the mistakes that depend on the runtime configuration, which the build does not know. */

@@ -148,7 +148,8 @@ final class ReactivePoolFence implements InvocationHandler {
         if (StatementText.hasWrite(sql)) {
             throw new FencingGuardException(
                     FencingGuardException.Kind.PERMANENT,
-                    datasource.rejection("a Uni has one guarded transaction, which is in another datasource"),
+                    datasource.rejection(
+                            "a Uni has one guarded transaction, which is in another datasource or began before the lock"),
                     null);
         }
     }

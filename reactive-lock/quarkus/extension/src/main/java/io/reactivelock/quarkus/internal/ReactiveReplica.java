@@ -60,7 +60,7 @@ final class ReactiveReplica {
                         lock -> query(connection, GuardProbe.tokenQuery(product, lock))));
     }
 
-    private static Mono<String> query(SqlConnection connection, String sql) {
+    static Mono<String> query(SqlConnection connection, String sql) {
         return Mono.fromCompletionStage(() -> connection.query(sql).execute().toCompletionStage())
                 .map(rows -> String.valueOf(rows.iterator().next().getValue(0)));
     }

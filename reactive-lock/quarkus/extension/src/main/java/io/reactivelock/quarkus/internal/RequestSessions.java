@@ -14,7 +14,6 @@ import jakarta.interceptor.Interceptor;
 import jakarta.interceptor.InterceptorBinding;
 import jakarta.interceptor.InvocationContext;
 import jakarta.transaction.Status;
-import jakarta.transaction.TransactionSynchronizationRegistry;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.util.ArrayList;
@@ -31,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 @Singleton
 class RequestSessions implements BlockingCall.Preparation {
     private final Opened opened;
-    private final TransactionSynchronizationRegistry transactions;
+    private final TransactionSessions transactions;
     private final Settings settings;
 
-    RequestSessions(Opened opened, TransactionSynchronizationRegistry transactions, Settings settings) {
+    RequestSessions(Opened opened, TransactionSessions transactions, Settings settings) {
         this.opened = opened;
         this.transactions = transactions;
         this.settings = settings;
@@ -129,12 +128,14 @@ class RequestSessions implements BlockingCall.Preparation {
     }
 
     /**
-     * Skips a call inside a transaction, which these sessions would join. Also skips the sessions of other threads,
-     * because parallel tasks can share a request.
+     * Leaves the request's sessions alone inside a transaction, which they would join. Also skips the sessions of other
+     * threads, because parallel tasks can share a request.
      */
     @Override
-    public void onLocksAcquired(Object arguments) {
-        if (isInRequest() && transactions.getTransactionStatus() == Status.STATUS_NO_TRANSACTION) {
+    public void onLocksAcquired(Object arguments, boolean isNewInTransaction) {
+        if (isNewInTransaction) {
+            transactions.onNewLock(arguments);
+        } else if (isInRequest() && transactions.getTransactionStatus() == Status.STATUS_NO_TRANSACTION) {
             opened.all().stream()
                     .filter(state -> state.user == Thread.currentThread())
                     .forEach(state -> state.prepare(settings.bypassesCache, arguments));

@@ -27,7 +27,16 @@ class SessionBeans {
 
     @Produces
     @Singleton
-    UniCall.Fence fence(Instance<MutinyFencingGuard> guards, FencedSessions sessions) {
-        return new UniCall.Fence(guards.get(), sessions);
+    UniCall.Fence fence(
+            Instance<MutinyFencingGuard> guards,
+            Instance<FencedSessions> sessions,
+            Instance<Mutiny.SessionFactory> factories,
+            Settings settings) {
+        // An application's own FencedSessions may belong to any persistence unit.
+        boolean canJoin = sessions.getHandle().getBean().getBeanClass() == SessionBeans.class;
+        return new UniCall.Fence(
+                guards.get(),
+                sessions.get(),
+                canJoin ? new CallersTransaction.Joiner(factories.get(), guards.get(), settings.bypassesCache) : null);
     }
 }

@@ -4,7 +4,7 @@ import io.quarkus.narayana.jta.runtime.test.TestTransactionCallback;
 import jakarta.enterprise.inject.spi.CDI;
 import jakarta.transaction.TransactionSynchronizationRegistry;
 
-/** Marks the transaction of a {@code @TestTransaction}. It never commits, so locked methods may join it. */
+/** Marks the transaction of a {@code @TestTransaction}. It never commits, so its snapshot may precede a lock. */
 public final class TestTransactions implements TestTransactionCallback {
     @Override
     public void postBegin() {

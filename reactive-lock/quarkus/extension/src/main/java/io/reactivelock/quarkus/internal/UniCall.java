@@ -19,6 +19,7 @@ import io.reactivelock.shared.internal.SingleTryLockClient;
 import io.reactivelock.shared.internal.tokens.JointRelease;
 import io.smallrye.mutiny.Uni;
 import io.smallrye.mutiny.infrastructure.Infrastructure;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
@@ -43,7 +44,7 @@ record UniCall(
         @Nullable JobMethod job,
         boolean mayBlock)
         implements LockedCalls.Call {
-    record Fence(MutinyFencingGuard guard, FencedSessions sessions) {}
+    record Fence(MutinyFencingGuard guard, FencedSessions sessions, CallersTransaction.@Nullable Joiner joiner) {}
 
     static UniCall of(LockedMethod method, LockClient locks, @Nullable Fence fence, @Nullable JobMethod job) {
         LockClient used = job == null ? locks : new SingleTryLockClient(locks, false);
@@ -61,7 +62,8 @@ record UniCall(
                             : run(names, body));
         }
         return Caller.uni(Caller::sessionState).chain(state -> switch (state) {
-            case NONE, TRANSACTION -> run(names, body);
+            case NONE -> run(names, body);
+            case TRANSACTION -> runInTransaction(names, body);
             // The transaction of a test can never commit, so it needs no fence.
             case ROLLBACK_ONLY ->
                 (LaunchMode.current() == LaunchMode.TEST ? new UniCall(method, locks, client, null, job, false) : this)
@@ -70,6 +72,19 @@ record UniCall(
                 throw new IllegalStateException(
                         method.name() + " was called while " + SessionState.OPEN_SESSION_ADVICE);
         });
+    }
+
+    /** Exclusive locks join a transaction that has begun without one. Otherwise the guard nests or rejects the call. */
+    private Uni<Object> runInTransaction(Supplier<CallLocks> names, Callable<?> body) {
+        CallersTransaction.Joiner joiner = Objects.requireNonNull(fence).joiner();
+        CallersTransaction transaction =
+                joiner != null && job == null && method.options().permits().isEmpty() ? joiner.current() : null;
+        if (transaction == null) {
+            return run(names, body);
+        }
+        CallLocks all = names.get();
+        JoinedTransaction.rejectConnections(method, all.arguments());
+        return transaction.run(method, locks, all, 0, () -> proceed(body));
     }
 
     private Uni<Object> runOnWorker(Supplier<CallLocks> names, Callable<?> body) {

@@ -82,7 +82,7 @@ class JobsTest {
                     .await()
                     .atMost(Waiting.PATIENCE);
         } else {
-            BlockingCall.of(method, locks, null, job, _ -> {})
+            BlockingCall.of(method, locks, null, job, (_, _) -> {})
                     .invoke(() -> method.locksFor(new Object[0]), Executors.callable(work));
         }
     }
