@@ -13,6 +13,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockClientOptions;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
+import io.reactivelock.shared.internal.framework.TransactionLocks;
 import java.lang.ref.WeakReference;
 import java.time.Duration;
 import java.util.List;
@@ -188,8 +189,8 @@ class ReentryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1, 1", "1, 3", "3, 3", "3, 5"})
-    @DisplayName("A15: a nested call that needs no more permits shares its caller's")
+    @CsvSource({"1, 1", "1, 3", "3, 3", "3, 5", "5, 3"})
+    @DisplayName("A15: a nested call shares its caller's permits, also after the limit has changed")
     void aNestedCallSharesThePermitsOfItsCaller(int outerLimit, int innerLimit) {
         Lease outer = now(start(locks.acquire(PLAIN.permits(outerLimit))));
 
@@ -200,7 +201,7 @@ class ReentryTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"1000000, 1000000, write lock", "500000, 1000000, 1 of 2", "1, 4, 1 of 4"})
+    @CsvSource({"1000000, 1000000, write lock", "600000, 1000000, 600000 of 1000000", "1, 4, 1 of 4"})
     @DisplayName("A15: a nested call that needs other permits fails at once")
     void aNestedCallCannotHaveOtherPermits(int count, int total, String wanted) {
         Lease outer = now(start(locks.acquire(PLAIN.permits(3))));
@@ -211,6 +212,17 @@ class ReentryTest {
                 .withCauseInstanceOf(IllegalStateException.class)
                 .withMessageContaining("nested call (" + wanted + ") must be part of its caller's (1 of 3)");
         assertThat(outer.isValid()).isTrue();
+    }
+
+    @Test
+    @DisplayName("A23: a transaction's permit serves a later call after the limit was lowered")
+    void aTransactionSharesItsPermitWithALowerLimit() {
+        Lease kept = now(start(locks.acquire(PLAIN.permits(5))));
+        TransactionLocks transaction = new TransactionLocks();
+        assertThat(transaction.keep(PLAIN.permits(5), kept).getAsBoolean()).isFalse();
+
+        assertThat(transaction.find(PLAIN.permits(3))).isSameAs(kept);
+        assertThatThrownBy(() -> transaction.find(PLAIN.permits(1))).hasMessageContaining("held with other permits");
     }
 
     private CompletableFuture<@Nullable Long> consume(

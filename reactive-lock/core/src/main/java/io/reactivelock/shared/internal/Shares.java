@@ -28,6 +28,16 @@ public final class Shares {
         return new Permits(TOTAL / limit, TOTAL);
     }
 
+    /**
+     * Returns whether a nested call can use its caller's permits. One of several holders keeps its place if the limit
+     * is lowered while it runs, but cannot become the only one.
+     */
+    public static boolean covers(Permits held, Permits wanted) {
+        return wanted.limit() == held.limit()
+                && (wanted.count() <= held.count()
+                        || (isShare(held.count(), held.limit()) && isShare(wanted.count(), wanted.limit())));
+    }
+
     /** Describes permits as their holder has asked for them: "1 of 3", "read lock" or "write lock". */
     public static String describe(int count, int total) {
         if (total == TOTAL && (count == 1 || count == TOTAL)) {

@@ -5,6 +5,7 @@ import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.LockTimeoutException;
 import io.reactivelock.Permits;
+import io.reactivelock.shared.internal.Shares;
 import io.reactivelock.shared.internal.tokens.KnownTokens;
 import io.reactivelock.shared.internal.tokens.TokenState;
 import java.util.ArrayList;
@@ -58,8 +59,7 @@ public final class TransactionLocks {
         Permits wanted = request.permits().orElse(Permits.LOCK);
         for (Kept kept : locks) {
             if (kept.name().equals(request.name())) {
-                if (wanted.limit() != kept.permits().limit()
-                        || wanted.count() > kept.permits().count()) {
+                if (!Shares.covers(kept.permits(), wanted)) {
                     throw new IllegalStateException(
                             "lock '" + request.name() + "' is held with other permits until this"
                                     + " transaction ends, so the call would wait for itself; request the most that the"
