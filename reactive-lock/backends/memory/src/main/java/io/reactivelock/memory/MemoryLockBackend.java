@@ -16,11 +16,13 @@ import io.reactivelock.spi.WaitQueue;
 import io.reactivelock.spi.WaitSignal;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Flux;
@@ -50,7 +52,7 @@ public class MemoryLockBackend implements LockBackend, WaitQueue, LossSignals {
             new LeaseTimes(Duration.ofNanos(1), Duration.ofDays(365), Duration.ofNanos(1));
     private static final Duration THEFT = Duration.ofDays(1);
 
-    private final Scheduler clock;
+    private final AtomicReference<@Nullable Scheduler> clock;
     private final List<FluxSink<WaitSignal>> listeners = new CopyOnWriteArrayList<>();
     private final List<FluxSink<Holder>> lossListeners = new CopyOnWriteArrayList<>();
     private final MemoryNotes notes;
@@ -60,23 +62,31 @@ public class MemoryLockBackend implements LockBackend, WaitQueue, LossSignals {
     private final MemoryLocks locks;
     private final MemoryDirectory directory;
 
-    /** Creates an empty server whose clock is the JVM's monotonic clock. */
+    /** Creates an empty server whose clock is the scheduler of its first client. */
     public MemoryLockBackend() {
-        this(Schedulers.parallel(), new MemoryLockBackend(Schedulers.parallel(), null));
+        this(null, new MemoryLockBackend(null, null));
     }
 
     /**
      * Creates one of a server's two backends.
      *
-     * @param clock the server's clock, which is read with {@code now(NANOSECONDS)}; nothing is scheduled on it
+     * @param clock the server's clock, on which nothing is scheduled, or null for that of its first client
      * @param permits the server's new backend for permits, or null to create that backend
      */
-    protected MemoryLockBackend(Scheduler clock, @Nullable MemoryLockBackend permits) {
-        this.clock = clock;
+    protected MemoryLockBackend(@Nullable Scheduler clock, @Nullable MemoryLockBackend permits) {
+        this.clock = new AtomicReference<>(clock);
         this.permits = permits;
-        notes = new MemoryNotes(clock);
+        notes = new MemoryNotes(this::clock);
         locks = new MemoryLocks(listeners, permits == null ? null : permits.locks);
-        directory = new MemoryDirectory(locks, () -> clock.now(TimeUnit.NANOSECONDS));
+        directory = new MemoryDirectory(locks, this::now);
+    }
+
+    @Override
+    public void start(Scheduler scheduler) {
+        clock.compareAndSet(null, scheduler);
+        if (permits != null) {
+            permits.start(scheduler);
+        }
     }
 
     @Override
@@ -296,6 +306,10 @@ public class MemoryLockBackend implements LockBackend, WaitQueue, LossSignals {
     }
 
     private long now() {
-        return clock.now(TimeUnit.NANOSECONDS);
+        return clock().now(TimeUnit.NANOSECONDS);
+    }
+
+    private Scheduler clock() {
+        return Objects.requireNonNullElseGet(clock.get(), Schedulers::parallel);
     }
 }

@@ -7,20 +7,21 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
 import reactor.core.scheduler.Scheduler;
 
 /** The notes of the in-memory server. */
 final class MemoryNotes implements LockNotes {
-    private final Scheduler clock;
+    private final Supplier<Scheduler> clock;
 
     /** Guarded by this. */
     private final Map<String, Entry> entries = new HashMap<>();
 
     private record Entry(LockNote note, long keptUntil) {}
 
-    MemoryNotes(Scheduler clock) {
+    MemoryNotes(Supplier<Scheduler> clock) {
         this.clock = clock;
     }
 
@@ -36,7 +37,7 @@ final class MemoryNotes implements LockNotes {
         }
         Instant since = last != null && last.token() == token
                 ? last.since()
-                : Instant.ofEpochMilli(clock.now(TimeUnit.MILLISECONDS));
+                : Instant.ofEpochMilli(clock.get().now(TimeUnit.MILLISECONDS));
         entries.put(name, new Entry(new LockNote(token, since, text), now() + kept.toNanos()));
         return true;
     }
@@ -56,6 +57,6 @@ final class MemoryNotes implements LockNotes {
     }
 
     private long now() {
-        return clock.now(TimeUnit.NANOSECONDS);
+        return clock.get().now(TimeUnit.NANOSECONDS);
     }
 }
