@@ -59,15 +59,18 @@ class JobAttemptsTest {
         Optional<Kind> fault = Optional.empty();
 
         LockedJob job() {
+            return LockedJob.create(client(), LockRequest.of("report"), "pod");
+        }
+
+        LockClient client() {
             LockBackend store = new DelegatingLockBackend(server) {
                 @Override
                 public Optional<LockNotes> notes() {
                     return Optional.of(Instance.this);
                 }
             };
-            LockClient locks = LockClient.create(
+            return LockClient.create(
                     store, LockClientOptions.defaults().scheduler(threads).observer(this));
-            return LockedJob.create(locks, LockRequest.of("report"), "pod");
         }
 
         Disposable start(int attempts) {
@@ -174,6 +177,34 @@ class JobAttemptsTest {
 
         assertThat(starts).containsExactly(3_600L);
         assertThat(outcomes).containsExactly(JobOutcome.FAILED);
+    }
+
+    @Test
+    void aLateAttemptDoesNotCostTheNextPeriod() {
+        work = start -> start == 1 ? Mono.never() : lasting(600);
+        Instance victim = new Instance();
+        victim.start(3);
+        advanceToSecond(3_900);
+        victim.threads.pause();
+        advanceToSecond(6_880);
+        new Instance().start(3);
+        advanceToSecond(10_700);
+
+        assertThat(starts).hasSize(3).startsWith(3_600L, 6_910L);
+        assertThat(starts.getLast()).isBetween(7_510L, 7_540L);
+    }
+
+    @Test
+    void anEarlierRepeatDoesNotCatchUpOnAMissedPeriod() {
+        work = start -> start == 1 ? FAILURE : Mono.just("done");
+        Disposable first = new Instance().start(3);
+        advanceToSecond(4_000);
+        first.dispose();
+        advanceToSecond(8_000);
+        new Instance().start(3);
+        advanceToSecond(10_700);
+
+        assertThat(starts).containsExactly(3_600L, 3_630L);
     }
 
     @Test
@@ -289,12 +320,46 @@ class JobAttemptsTest {
         }
 
         @Test
-        void aRenamedApplicationMakesTheNextAttemptAndDoesNotFail() {
+        void anotherApplicationMissesThePeriodAndLeavesItsAttempts() {
             work = start -> start == 1 ? FAILURE : Mono.just("done");
             call(one.application("shop"), DAY);
             assertThat(call(other.application("store"), DAY)).isEqualTo("skipped");
             advanceToSecond(30);
-            assertThat(call(other.application("store"), DAY)).isEqualTo("done");
+            assertThat(call(other.application("store"), DAY)).isEqualTo("skipped");
+            assertThat(call(one.application("shop"), DAY)).isEqualTo("done");
+            assertThat(outcomes)
+                    .containsExactly(JobOutcome.RETRYING, JobOutcome.MISSED, JobOutcome.MISSED, JobOutcome.SUCCEEDED);
+        }
+
+        @Test
+        void aCallerWithAttemptsStaysOpenUntilItsNestedJobIsComplete() {
+            LockedJob nightly = LockedJob.create(new Instance().client(), LockRequest.of("nightly"), "pod")
+                    .attempts(5);
+            Mono<String> call = nightly.oncePer(DAY, _ -> one.oncePer(DAY, JobAttemptsTest.this::run));
+            server.steal("report");
+            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("'report' was skipped");
+
+            server.expire("report");
+            advanceToSecond(20);
+            work = start -> start == 1 ? FAILURE : Mono.just("done");
+            assertThat(call(other, DAY)).isEqualTo("the bank is down");
+            advanceToSecond(30);
+            assertThatIllegalStateException().isThrownBy(call::block).withMessageContaining("'report' was skipped");
+
+            advanceToSecond(90);
+            assertThat(call.block()).isEqualTo("done");
+        }
+
+        @Test
+        void aCallerCompletesIfItsNestedJobHasCompletedBefore() {
+            LockedJob nightly = LockedJob.create(new Instance().client(), LockRequest.of("nightly"), "pod")
+                    .attempts(5);
+            call(other, DAY);
+
+            assertThat(nightly.oncePer(DAY, _ -> one.oncePer(DAY, JobAttemptsTest.this::run))
+                            .block())
+                    .isNull();
+            assertThat(outcomes).containsExactly(JobOutcome.SUCCEEDED, JobOutcome.SKIPPED, JobOutcome.SUCCEEDED);
         }
 
         @Test
@@ -321,6 +386,18 @@ class JobAttemptsTest {
             advanceToSecond(4_001);
 
             assertThat(outcomes).containsExactly(JobOutcome.SUCCEEDED, JobOutcome.MISSED, JobOutcome.MISSED);
+        }
+
+        @Test
+        void anotherApplicationDoesNotTakeTheNextAttempt() {
+            work = _ -> FAILURE;
+            Disposable shop = schedule(new Instance().job().application("shop").attempts(3));
+            advanceToSecond(3_601);
+            shop.dispose();
+            schedule(new Instance().job().application("crm").attempts(3));
+            advanceToSecond(7_100);
+
+            assertThat(starts).containsExactly(3_600L);
         }
 
         @Test

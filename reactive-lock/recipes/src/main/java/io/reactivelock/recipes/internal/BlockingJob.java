@@ -7,6 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import reactor.core.publisher.Mono;
+import reactor.util.context.Context;
 
 /**
  * Calls a blocking scheduled method on the caller's thread, unless its period has already run on some instance.
@@ -78,7 +79,7 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
 
     /** Starts a call with a new trigger. A shutdown waits for the call, from entering until leaving. */
     public Result start() throws E {
-        if (!job.tryEnter()) {
+        if (!job.tryEnter(Context.empty())) {
             return Result.of(Status.SHUTTING_DOWN);
         }
         try {
@@ -167,7 +168,8 @@ public record BlockingJob<E extends Throwable>(JobMethod job, Attempt<E> attempt
             return Result.of(Status.SKIPPED);
         }
         try {
-            Result result = new Result(Status.RAN, work.run().orElse(null));
+            Result result =
+                    new Result(Status.RAN, trigger.nested.within(work::run).orElse(null));
             BlockingCalls.awaitUninterruptibly(trigger.finish());
             return result;
         } catch (Throwable e) {

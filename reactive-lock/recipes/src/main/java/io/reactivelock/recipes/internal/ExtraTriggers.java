@@ -1,6 +1,7 @@
 package io.reactivelock.recipes.internal;
 
 import java.time.Duration;
+import java.time.Instant;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
 
@@ -21,7 +22,10 @@ public final class ExtraTriggers {
         return Flux.merge(missed, repeats(job));
     }
 
-    /** Emits the current period whenever a further attempt is due, and no run holds the lock. Never fails. */
+    /**
+     * Emits the current period whenever the lock is free, and a further attempt is due or has displaced that period's
+     * trigger. Never fails.
+     */
     public static Flux<Long> repeats(ScheduledJob job) {
         if (!job.hasAttempts()) {
             return Flux.empty();
@@ -32,13 +36,28 @@ public final class ExtraTriggers {
                 .filter(_ -> !job.host.isClosing().getAsBoolean())
                 .flatMap(_ -> job.notes.read(job.periodNote()))
                 .map(PeriodRecord::parse)
-                .filter(record -> job.isDueAgain(record, job.periods.startOf(job.now())))
-                .flatMap(record -> ifFree(job, record.period()))
+                .flatMap(record -> duePeriod(job, record))
+                .flatMap(period -> ifFree(job, period))
                 .doOnSuccess(_ -> failures.ended())
                 .doOnError(e -> failures.warn(job + " cannot check whether it needs a further attempt", e))
                 .onErrorComplete()
                 .doOnNext(job::expectSecondTrigger)
                 .repeat();
+    }
+
+    /** A further attempt can start so late that it still holds the lock at the next scheduled time. */
+    private static Mono<Long> duePeriod(ScheduledJob job, PeriodRecord record) {
+        long current = job.periods.startOf(job.now());
+        if (record.period() >= current || record.attempt() == 1 || job.isForeign(record)) {
+            return job.isDueAgain(record, current) ? Mono.just(current) : Mono.empty();
+        }
+        Instant scheduled = Instant.ofEpochMilli(current).minus(PeriodClaim.TOLERATED_SKEW);
+        return job.notes
+                .read(job.request)
+                .mapNotNull(LastRun::parse)
+                .filter(run -> run.duration() instanceof Duration took
+                        && run.started().plus(took).isAfter(scheduled))
+                .map(_ -> current);
     }
 
     /**

@@ -12,6 +12,7 @@
  *       belongs. {@code ExtraTriggers} finds a period that needs a catch-up or a further attempt.
  *   <li>{@code ScheduledJob.run} drives a trigger for reactive work, and {@code BlockingJob} for blocking work.
  *       {@code JobMethod} adds what an annotated method needs: a name for the log, and a graceful shutdown.
+ *       {@code NestedJobs} ties the calls with a given period to the run that makes them.
  *   <li>{@code PeriodClaim} writes the {@code PeriodRecord} to the store, and {@code Retries} repeat what fails, for
  *       as long as the {@code RetryWindow} is open.
  *   <li>{@code LastRun} and {@code JobStatus} report to operators, whose tools read a {@code JobState}. Like the claim,

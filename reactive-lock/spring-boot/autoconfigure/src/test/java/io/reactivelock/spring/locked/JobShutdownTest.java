@@ -3,6 +3,7 @@ package io.reactivelock.spring.locked;
 import static io.reactivelock.Waiting.PATIENCE;
 import static io.reactivelock.Waiting.waitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 
 import io.reactivelock.Lease;
 import io.reactivelock.blocking.HeldLock;
@@ -11,6 +12,7 @@ import io.reactivelock.spi.LockBackend;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.client.ReactiveLockAutoConfiguration;
 import io.reactivelock.testkit.InMemoryLockBackend;
+import java.time.LocalDate;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -27,21 +29,41 @@ import reactor.core.publisher.Mono;
 /** Calls the jobs directly, so that no scheduler waits for them. */
 @DisplayName("I11: an instance that shuts down finishes its running job, and starts no other")
 class JobShutdownTest {
+    private static final LocalDate DAY = LocalDate.of(2027, 1, 1);
+
     static class Jobs {
         @Autowired
         LeaderShutdownTest.Work work;
 
+        @Autowired
+        Billing billing;
+
         @Scheduled(cron = "@yearly")
         @Locked(name = "blocking", oncePerPeriod = true)
         public Optional<Boolean> blocking() {
-            return Optional.of(work.started.complete(HeldLock.current().orElseThrow()) && work.mayEnd.join());
+            return Optional.of(work.started.complete(HeldLock.current().orElseThrow())
+                    && work.mayEnd.join()
+                    && billing.blocking(DAY));
         }
 
         @Scheduled(cron = "@yearly")
         @Locked(name = "reactive", oncePerPeriod = true)
         public Mono<Boolean> reactive() {
             return FencingGuard.currentLease()
-                    .flatMap(lease -> work.started.complete(lease) ? Mono.fromFuture(work.mayEnd) : Mono.just(false));
+                    .flatMap(lease -> work.started.complete(lease) ? Mono.fromFuture(work.mayEnd) : Mono.just(false))
+                    .flatMap(mayEnd -> mayEnd ? billing.reactive(DAY) : Mono.just(false));
+        }
+    }
+
+    static class Billing {
+        @Locked(name = "bill:blocking", period = "#{#day}")
+        public Boolean blocking(LocalDate day) {
+            return true;
+        }
+
+        @Locked(name = "bill:reactive", period = "#{#day}")
+        public Mono<Boolean> reactive(LocalDate day) {
+            return Mono.just(true);
         }
     }
 
@@ -54,11 +76,12 @@ class JobShutdownTest {
                         ReactiveLockAutoConfiguration.class,
                         LockedAutoConfiguration.class))
                 .withBean(LockBackend.class, InMemoryLockBackend::create)
-                .withUserConfiguration(LeaderShutdownTest.Work.class, Jobs.class)
+                .withUserConfiguration(LeaderShutdownTest.Work.class, Billing.class, Jobs.class)
                 .withPropertyValues(
                         "reactive-lock.defaults.lease-time=10m", "spring.lifecycle.timeout-per-shutdown-phase=10m")
                 .run(context -> {
                     Jobs jobs = context.getBean(Jobs.class);
+                    Billing billing = context.getBean(Billing.class);
                     LeaderShutdownTest.Work work = context.getBean(LeaderShutdownTest.Work.class);
                     CompletableFuture<Optional<Boolean>> run = CompletableFuture.supplyAsync(
                             () -> call(jobs, isReactive), task -> new Thread(task).start());
@@ -69,6 +92,16 @@ class JobShutdownTest {
                         waitUntil(() -> !shutdown.isAlive() || LeaderShutdownTest.isWaitingIn(shutdown, "stopBeans"));
                         assertThat(lease.isValid()).as("the lock is still held").isTrue();
                         assertThat(call(jobs, !isReactive)).as("the other job").isEmpty();
+                        assertThatIllegalStateException()
+                                .as("a call with a period from outside the running job")
+                                .isThrownBy(() -> {
+                                    if (isReactive) {
+                                        billing.reactive(DAY).block(PATIENCE);
+                                    } else {
+                                        billing.blocking(DAY);
+                                    }
+                                })
+                                .withMessageContaining("the application is shutting down");
                     } finally {
                         work.mayEnd.complete(true);
                         shutdown.join(PATIENCE.toMillis());
