@@ -15,6 +15,7 @@ import org.openjdk.jcstress.annotations.Outcome;
 import org.openjdk.jcstress.annotations.State;
 import org.openjdk.jcstress.infra.results.L_Result;
 import reactor.core.publisher.BaseSubscriber;
+import reactor.core.scheduler.Schedulers;
 
 /**
  * Races in the queue of unsent Redis operations while the connection is refused. Each operation must get its error
@@ -53,7 +54,8 @@ public final class GathererRaces {
                 MasterCheck.trusting(),
                 new EvictionPolicy(),
                 ScriptKeys.ofLocks(new AtomicReference<>(RedisTopology.ONE_MASTER), "races", null),
-                SCRIPT);
+                SCRIPT,
+                Schedulers.parallel());
         private final Caller first = new Caller();
         private final Caller second = new Caller();
 

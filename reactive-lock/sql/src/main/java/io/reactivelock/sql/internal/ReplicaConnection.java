@@ -39,6 +39,7 @@ public final class ReplicaConnection {
     }
 
     /** Waits for a query that has outlasted the holder's wait. The probe's timeout limits that query. */
+    @SuppressWarnings("LockNotBeforeTry") // nothing runs under the lock
     public void awaitIdle() {
         connectionLock.lock();
         connectionLock.unlock();

@@ -37,7 +37,7 @@ public final class PoolOverflow<C> {
         return true;
     }
 
-    /** @param connection null if the caller has opened none */
+    /** Ends a reservation with the connection that the caller has opened, or with null. */
     public synchronized void endReservation(@Nullable C connection) {
         reserved--;
         if (connection != null) {

@@ -19,7 +19,7 @@ public final class CacheInventory {
     private final Names loaded = new Names();
     private final Names updated = new Names();
 
-    /** @param id distinguishes an operation from those of other methods */
+    /** One use of caches by a method. Its {@code id} distinguishes it from those of other methods. */
     public record Operation(Object id, Set<String> caches, boolean isRead) {}
 
     /** @param usesCachesDirectly whether the application can update any cache without an annotation */
