@@ -55,8 +55,8 @@ public final class ExtraTriggers {
         return job.notes
                 .read(job.request)
                 .mapNotNull(LastRun::parse)
-                .filter(run -> run.duration() instanceof Duration took
-                        && run.started().plus(took).isAfter(scheduled))
+                .filter(run -> run.duration() != null
+                        && run.started().plus(run.duration()).isAfter(scheduled))
                 .map(_ -> current);
     }
 

@@ -31,7 +31,8 @@ final class NestedJobs {
     }
 
     void requireComplete(ScheduledJob caller) {
-        if (incomplete instanceof String name) {
+        String name = incomplete;
+        if (name != null) {
             throw new IllegalStateException(caller + " is incomplete, because its call of '" + name + "' was skipped"
                     + " while that lock was held or its next attempt was not due; if this happens in the last attempt,"
                     + " call it again or raise attempts");
