@@ -109,6 +109,12 @@ class JpaShop {
             statement.run();
         }
 
+        @Locked(name = "item:#{#from}", onBusy = Locked.OnBusy.SKIP)
+        @Locked(name = "place:#{#to}", onBusy = Locked.OnBusy.SKIP)
+        public void tryMove(String from, String to, Runnable work) {
+            work.run();
+        }
+
         @SchedulerLock(name = "job")
         @Transactional
         public void sellInAJob(String sku, Runnable meanwhile) {
