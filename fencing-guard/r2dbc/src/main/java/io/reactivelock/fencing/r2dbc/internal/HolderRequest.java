@@ -61,7 +61,7 @@ final class HolderRequest {
             if (hasEnded
                     || isReserved
                     || R2dbcDrivers.isDriverObject(pool)
-                    || !R2dbcPools.isPlain(pool)
+                    || !R2dbcPools.isPlain(pool, false)
                     || !overflow().tryReserve()) {
                 return;
             }

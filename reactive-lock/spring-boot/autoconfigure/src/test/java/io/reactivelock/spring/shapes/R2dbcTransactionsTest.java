@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.r2dbc.pool.ConnectionPool;
 import io.r2dbc.pool.ConnectionPoolConfiguration;
+import io.r2dbc.proxy.ProxyConnectionFactory;
 import io.r2dbc.spi.ConnectionFactory;
 import io.reactivelock.FencingToken;
 import io.reactivelock.Holder;
+import io.reactivelock.LockTimeoutException;
 import io.reactivelock.fencing.FencingGuard;
 import io.reactivelock.fencing.StaleTokenException;
 import io.reactivelock.fencing.jdbc.JdbcFencingGuard;
@@ -28,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import reactor.core.publisher.Flux;
 import reactor.core.publisher.Mono;
+import reactor.core.publisher.Sinks;
 import reactor.core.scheduler.Schedulers;
 import reactor.util.context.Context;
 
@@ -137,6 +140,30 @@ class R2dbcTransactionsTest {
         assertThat(checkouts.get() > 0)
                 .as("the advance has passed the hook")
                 .isEqualTo(source == Source.POOL_WITH_A_HOOK);
+    }
+
+    @Test
+    void aStarvedHolderDoesNotBypassAProxy() { // E25
+        String sku = Site.newSku();
+        List<String> seen = new CopyOnWriteArrayList<>();
+        try (R2dbcShop other = new R2dbcShop()) {
+            other.start(
+                    ProxyConnectionFactory.builder(other.pool(R2dbcShop.driver(site), 1))
+                            .onBeforeQuery(call -> call.getQueries().forEach(query -> seen.add(query.getQuery())))
+                            .build(),
+                    "reactive-lock.store=memory");
+            Sinks.Empty<Void> emptied = Sinks.empty();
+            Mono<Void> waiter = other.sales()
+                    .inTransaction(Mono.fromRunnable(emptied::tryEmitEmpty)
+                            .thenMany(other.sales().impatient(sku))
+                            .then())
+                    .onErrorComplete(LockTimeoutException.class)
+                    .contextWrite(_ -> Context.empty());
+
+            await(other.sales().locked(sku, Mono.when(waiter, emptied.asMono().then(other.sale("plain", sku)))));
+        }
+
+        assertThat(seen).anyMatch(query -> query.contains("INSERT INTO plain"));
     }
 
     @Test

@@ -38,8 +38,12 @@ public final class R2dbcPools {
                         && isPool(inner));
     }
 
-    /** Returns whether no hook or unknown wrapper is around the driver. Either may select a role or a schema. */
-    public static boolean isPlain(ConnectionFactory factory) {
+    /**
+     * Returns whether no hook or unknown wrapper is around the driver. Either may select a role or a schema.
+     *
+     * @param isForGuard whether only the guard's statements will run. The listeners of r2dbc-proxy need not see those
+     */
+    public static boolean isPlain(ConnectionFactory factory, boolean isForGuard) {
         if (R2dbcDrivers.isDriverObject(factory)) {
             return true;
         }
@@ -48,11 +52,11 @@ public final class R2dbcPools {
                 .getName();
         boolean onlyDelegates = type.equals(POOL)
                 ? HOOKS.reach(factory, () -> hasNoHooks(factory)).orElse(false)
-                : type.equals(BOOT_WRAPPER) || type.startsWith("io.r2dbc.proxy.");
+                : type.equals(BOOT_WRAPPER) || (isForGuard && type.startsWith("io.r2dbc.proxy."));
         return onlyDelegates
                 && factory instanceof Wrapped<?> wrapper
                 && wrapper.unwrap() instanceof ConnectionFactory inner
-                && isPlain(inner);
+                && isPlain(inner, isForGuard);
     }
 
     /** The pool keeps its configuration only in the lambda of its checkout, around which it may have a retry. */
