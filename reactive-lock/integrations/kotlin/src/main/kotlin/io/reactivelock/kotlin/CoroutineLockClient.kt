@@ -5,6 +5,7 @@ import io.reactivelock.LeaseLostException
 import io.reactivelock.LockClient
 import io.reactivelock.LockRequest
 import io.reactivelock.shared.internal.StreamDemand
+import io.reactivelock.shared.internal.framework.ScopedAcquire
 import io.reactivelock.shared.internal.tokens.KnownTurns
 import java.util.concurrent.ConcurrentHashMap
 import kotlin.coroutines.CoroutineContext
@@ -49,18 +50,19 @@ public class CoroutineLockClient(private val locks: LockClient) {
      * lease is lost, the work is cancelled and this function throws [LeaseLostException]. A failed release is logged:
      * the lock then expires after its lease time.
      */
-    public suspend fun <T> withLock(request: LockRequest, work: suspend (Lease) -> T): T = under(acquire(request), work)
+    public suspend fun <T> withLock(request: LockRequest, work: suspend (Lease) -> T): T =
+        under(acquireScoped(request), work)
 
     /** Tries once, and runs the work like [withLock]. Returns null without running the work if the lock is held. */
     public suspend fun <T : Any> tryWithLock(request: LockRequest, work: suspend (Lease) -> T): T? =
-        tryAcquire(request)?.let { under(it, work) }
+        locks.tryAcquire(request).contextWrite(ScopedAcquire::mark).awaitLease(request)?.let { under(it, work) }
 
     /**
      * Returns a flow that acquires the lock for each collection, like [withLock]. The lock is held until the last value
      * has been collected. If the flow re-enters a lock, its collector can re-enter that lock too.
      */
     public fun <T> withLockMany(request: LockRequest, work: (Lease) -> Flow<T>): Flow<T> = flow {
-        val lease = acquire(request)
+        val lease = acquireScoped(request)
         val outer = if (lease.isReentry) Lease.current(reactorContext(), lease.name()).orElse(null) else null
         val caller = currentCoroutineContext()[Job]
         hold(lease) {
@@ -83,6 +85,9 @@ public class CoroutineLockClient(private val locks: LockClient) {
 
     /** Tries once to acquire a lock, like [LockClient.tryAcquire]. Returns null if the lock is held. */
     public suspend fun tryAcquire(request: LockRequest): Lease? = locks.tryAcquire(request).awaitLease(request)
+
+    private suspend fun acquireScoped(request: LockRequest): Lease =
+        checkNotNull(locks.acquire(request).contextWrite(ScopedAcquire::mark).awaitLease(request))
 
     /** Lets the client warn of a stalled collector, which has no demand while it handles a value. */
     private fun <T> Flow<T>.trackDemand(lease: Lease): Flow<T> = if (lease !is StreamDemand.Source) this else flow {

@@ -1,6 +1,7 @@
 package io.reactivelock.kotlin
 
 import io.reactivelock.ChangesJvm
+import io.reactivelock.DelegatingLockClient
 import io.reactivelock.Lease
 import io.reactivelock.LeaseLostException
 import io.reactivelock.LockBackendException.Kind
@@ -8,6 +9,7 @@ import io.reactivelock.LockClient
 import io.reactivelock.LockClientOptions
 import io.reactivelock.LockRequest
 import io.reactivelock.LogCapture
+import io.reactivelock.shared.internal.framework.ScopedAcquire
 import io.reactivelock.testkit.FaultyLockBackend
 import io.reactivelock.testkit.InMemoryLockBackend
 import io.reactivelock.testkit.LockFault
@@ -43,6 +45,7 @@ import org.junit.jupiter.api.AfterEach
 import org.junit.jupiter.api.DisplayName
 import org.junit.jupiter.api.Test
 import org.junit.jupiter.api.assertThrows
+import reactor.core.publisher.Mono
 import reactor.core.scheduler.Schedulers
 import reactor.test.scheduler.VirtualTimeScheduler
 
@@ -62,6 +65,24 @@ class CoroutineLockClientTest {
 
     /** Polls, because a cancel does not wait for the release that it sends. */
     private suspend fun expectFree() = withTimeout(30_000) { while (isHeld) yield() }
+
+    @Test
+    @DisplayName("A23: only the scoped calls let a framework's transaction keep their lock")
+    fun marksItsScopedAcquires() = runBlocking<Unit> {
+        val marks = ConcurrentLinkedQueue<Boolean>()
+        fun Mono<Lease>.noted() = contextWrite { context -> context.also { marks += ScopedAcquire.isMarked(it) } }
+        val observed = CoroutineLockClient(object : DelegatingLockClient(client) {
+            override fun acquire(request: LockRequest) = super.acquire(request).noted()
+
+            override fun tryAcquire(request: LockRequest) = super.tryAcquire(request).noted()
+        })
+
+        observed.withLock(request) { observed.acquire(LockRequest.of("manual")).release().awaitSingle() }
+        observed.tryWithLock(request) { true }
+        observed.withLockMany(request) { flowOf(1) }.toList()
+
+        assertThat(marks).containsExactly(true, false, true, true)
+    }
 
     @Test
     @DisplayName("C15: a stalled collector causes one warning, and a slow flow causes none")

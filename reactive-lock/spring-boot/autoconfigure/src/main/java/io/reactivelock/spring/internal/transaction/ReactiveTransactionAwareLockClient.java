@@ -4,6 +4,7 @@ import io.reactivelock.DelegatingLockClient;
 import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
+import io.reactivelock.shared.internal.framework.ScopedAcquire;
 import io.reactivelock.shared.internal.tokens.KnownTurns;
 import io.reactivelock.spring.internal.OptionalClasses;
 import io.reactivelock.spring.internal.UnfencedLockClient;
@@ -26,11 +27,11 @@ import reactor.util.context.Context;
 import reactor.util.context.ContextView;
 
 /**
- * Fences the leases of {@code withLock} and its variants, and gives them to the transaction in which they are taken. A
- * release before the commit would let the next holder read stale data.
+ * Fences each lease, and gives those of {@code withLock} and of a {@link ScopedAcquire} to the transaction in which they
+ * are taken. A release before the commit would let the next holder read stale data.
  *
- * <p>The transaction does not keep three kinds of lock: those of {@code acquire} and {@code tryAcquire}, which their
- * caller releases; one that an outer call already holds; and those of a method that suspends that transaction.
+ * <p>The transaction does not keep three kinds of lock: those of any other acquire, which their caller
+ * releases; one that an outer call already holds; and those of a method that suspends that transaction.
  */
 final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
     private static final boolean HAS_WEBFLUX = OptionalClasses.has(LateBodies.RESPONSE);
@@ -45,12 +46,12 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
 
     @Override
     public Mono<Lease> acquire(LockRequest request) {
-        return locks().acquire(request).contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
+        return lease(request, false, locks()::acquire);
     }
 
     @Override
     public Mono<Lease> tryAcquire(LockRequest request) {
-        return locks().tryAcquire(request).contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
+        return lease(request, true, locks()::tryAcquire);
     }
 
     @Override
@@ -73,6 +74,20 @@ final class ReactiveTransactionAwareLockClient extends DelegatingLockClient {
     public <T> Flux<T> tryWithLockMany(
             LockRequest request, Function<? super Lease, ? extends Publisher<? extends T>> work) {
         return many(request, true, work, locks()::tryWithLockMany);
+    }
+
+    private Mono<Lease> lease(LockRequest request, boolean isSingleTry, Function<LockRequest, Mono<Lease>> call) {
+        Mono<Lease> own = call.apply(request); // rejects unsupported settings now
+        return Mono.deferContextual(context -> {
+                    Mono<Lease> bound =
+                            ScopedAcquire.isMarked(context) ? transactionLease(context, request, isSingleTry) : null;
+                    Mono<Lease> lease = bound == null
+                            ? own
+                            : bound.flatMap(
+                                    kept -> call.apply(request.reentrant()).contextWrite(kept::putInto));
+                    return lease.map(fenced(context, Function.identity())).contextWrite(ScopedAcquire::unmark);
+                })
+                .contextWrite(ReactiveTransactionAwareLockClient::identifyCaller);
     }
 
     private <T> Mono<T> one(

@@ -10,6 +10,7 @@ import io.reactivelock.Lease;
 import io.reactivelock.LockClient;
 import io.reactivelock.LockRequest;
 import io.reactivelock.fencing.FencingGuard;
+import io.reactivelock.shared.internal.framework.ScopedAcquire;
 import io.reactivelock.spring.Locked;
 import io.reactivelock.spring.locked.AdvanceLog;
 import java.util.List;
@@ -119,6 +120,14 @@ class LockedInTransactionTest {
         return withLocks().withUserConfiguration(Transactions.class);
     }
 
+    /** Builds {@code withLock} on an acquire, as the client for coroutines does. */
+    private static Flux<String> asAdapter(Mono<Lease> acquire) {
+        return Flux.usingWhen(
+                acquire.contextWrite(ScopedAcquire::mark),
+                lease -> leaseName().contextWrite(lease::putInto),
+                Lease::release);
+    }
+
     @Test
     @DisplayName("A23: a transaction keeps the lock of every withLock variant")
     void keepsTheLockOfEveryWithLockVariant() {
@@ -135,7 +144,9 @@ class LockedInTransactionTest {
                     () -> locks.withLock(REQUEST, lease -> leaseName()).flux(),
                     () -> locks.tryWithLock(REQUEST, lease -> leaseName()).flux(),
                     () -> locks.withLockMany(REQUEST, lease -> leaseName()),
-                    () -> locks.tryWithLockMany(REQUEST, lease -> leaseName()));
+                    () -> locks.tryWithLockMany(REQUEST, lease -> leaseName()),
+                    () -> asAdapter(locks.acquire(REQUEST)),
+                    () -> asAdapter(locks.tryAcquire(REQUEST)));
 
             Mono<Boolean> isFree =
                     locks.tryAcquire(REQUEST).flatMap(Lease::release).hasElement();
